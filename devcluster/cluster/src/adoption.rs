@@ -1,26 +1,28 @@
-//! Creates a stopped cluster around log directories that the caller provides.
+//! Creates a cluster around log directories that the caller provides: from an import, or from a snapshot.
 //!
 //! The caller fills a staging directory, so an earlier cluster with the same name stays intact until the data is
 //! complete. The content of the log directories is not examined here.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use kr_node::Roles;
 use kr_wire::metadata_records::MetadataRecord;
 
-use crate::cluster_dir::{ClusterDir, ClusterLock, SECURITY};
+use crate::cluster::Cluster;
+use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
+use crate::handover::copy_security;
+use crate::host::{Host, random_id};
 use crate::plan::{self, NodePlan, Plan, PortRule};
 use crate::plan_error::PlanError;
 use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::secure;
 use crate::spec::{Layout, Spec};
 use crate::state_file::{NodeState, State};
-use crate::up::lock;
-
-/// Name of the staging directory. With this suffix, a leftover does not prevent a new cluster.
-const STAGING: &str = "import.tmp";
+use crate::up::{self, Reserved};
 
 /// Node that a cluster takes over.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,14 +44,18 @@ pub struct AdoptedNodes {
     pub nodes: Vec<AdoptedNode>,
     /// Number of log directories of each broker.
     pub log_dirs: u32,
+    /// True if the metadata log names the voters.
+    pub has_dynamic_quorum: bool,
 }
 
 /// Cluster whose log directories are being filled. Dropping it discards them.
 #[derive(Debug)]
 pub struct Adoption {
     cluster_dir: ClusterDir,
-    _lock: ClusterLock,
+    lock: ClusterLock,
     state: State,
+    /// Nodes with their ports, which stay reserved while the directories are filled.
+    hosts: Vec<Host>,
     is_returning: bool,
 }
 
@@ -60,30 +66,60 @@ impl Adoption {
     /// # Errors
     /// Fails if the cluster exists or runs, the options are invalid, or a port is taken.
     pub async fn begin(root: &Path, spec: &Spec, adopted: &AdoptedNodes) -> Result<Self, UpError> {
+        let (mut adoption, earlier) = Self::lock(root, spec).await?;
+        let earlier = earlier.filter(|earlier| {
+            earlier.cluster_id == adopted.cluster_id
+                && (spec.secure.is_none() || spec.secure == earlier.secure)
+        });
+        let others = ports_of_other_clusters(root, &spec.name);
+        let plan = plan_adopted(spec, adopted, earlier.as_ref(), &others.keys().copied().collect())?;
+        adoption.reserve(plan, &others).await?;
+        adoption.is_returning = earlier.is_some();
+        Ok(adoption)
+    }
+
+    /// Like [`Adoption::begin`], for a cluster with the nodes and settings of `saved`, and with the certificates and users
+    /// in `saved_dir`. A new cluster gets its own id and free ports. One that is replaced keeps both.
+    ///
+    /// # Errors
+    /// Fails like [`Adoption::begin`], or if an option does not fit the saved cluster.
+    pub async fn begin_copy(
+        root: &Path,
+        spec: &Spec,
+        saved: &State,
+        saved_dir: &Path,
+    ) -> Result<Self, UpError> {
+        let (mut adoption, earlier) = Self::lock(root, spec).await?;
+        let plan = plan_copy(spec, saved, earlier.as_ref())?;
+        adoption.reserve(plan, &ports_of_other_clusters(root, &spec.name)).await?;
+        copy_security(saved, saved_dir, &adoption.cluster_dir.staging())?;
+        Ok(adoption)
+    }
+
+    /// Returns an adoption without nodes, and the state of the cluster that it replaces.
+    async fn lock(root: &Path, spec: &Spec) -> Result<(Self, Option<State>), UpError> {
         plan::check(spec)?;
         let cluster_dir = ClusterDir::of(root, &spec.name);
         let name = || spec.name.clone();
         if cluster_dir.holds_state() && !spec.fresh {
             return Err(UpError::Exists { name: name() });
         }
-        let lock = lock(&cluster_dir, &spec.name).await?.ok_or_else(|| UpError::InUse { name: name() })?;
+        let lock =
+            up::lock(&cluster_dir, &spec.name).await?.ok_or_else(|| UpError::InUse { name: name() })?;
         // From here on, a failure removes the directory of a new cluster.
-        let state = State::new(name(), adopted.cluster_id.clone(), spec.profile.unwrap_or_default(), false);
-        let mut adoption = Self { cluster_dir, _lock: lock, state, is_returning: false };
-        let earlier = adoption.earlier_state(spec)?.filter(|earlier| {
-            earlier.cluster_id == adopted.cluster_id
-                && (spec.secure.is_none() || spec.secure == earlier.secure)
-        });
-        let others = ports_of_other_clusters(root, &spec.name);
-        let plan = plan_adopted(spec, adopted, earlier.as_ref(), &others.keys().copied().collect())?;
-        let hosts = reserve_ports_with_retry(&plan, &others).await?;
-        adoption.state = plan.state;
-        adoption.state.nodes = hosts.into_iter().map(|host| host.node).collect();
-        adoption.is_returning = earlier.is_some();
-        let staging = adoption.staging();
+        let state = State::new(name(), String::new(), spec.profile.unwrap_or_default(), false);
+        let adoption = Self { cluster_dir, lock, state, hosts: Vec::new(), is_returning: false };
+        let earlier = adoption.earlier_state(spec)?;
+        Ok((adoption, earlier))
+    }
+
+    /// Reserves the ports of a plan, and creates an empty staging directory.
+    async fn reserve(&mut self, plan: Plan, others: &BTreeMap<u16, String>) -> Result<(), UpError> {
+        self.hosts = reserve_ports_with_retry(&plan, others).await?;
+        self.state = State { nodes: self.hosts.iter().map(|host| host.node.clone()).collect(), ..plan.state };
+        let staging = self.cluster_dir.staging();
         let _ = fs::remove_dir_all(&staging);
-        fs::create_dir(&staging).map_err(|source| UpError::disk("create", &staging, source))?;
-        Ok(adoption)
+        fs::create_dir(&staging).map_err(|source| UpError::disk("create", &staging, source))
     }
 
     /// Returns the state of the cluster that is replaced, if it can be read.
@@ -99,8 +135,9 @@ impl Adoption {
         }
     }
 
-    fn staging(&self) -> PathBuf {
-        self.cluster_dir.dir().join(STAGING)
+    /// Returns the directory that the cluster will have.
+    pub fn dir(&self) -> &Path {
+        self.cluster_dir.dir()
     }
 
     /// Returns the state that the cluster will have.
@@ -115,44 +152,63 @@ impl Adoption {
 
     /// Returns the paths at which the caller creates the log directories of a node.
     pub fn log_dirs(&self, node: &NodeState) -> Vec<PathBuf> {
-        node.log_dir_names(self.state.log_dirs).iter().map(|name| self.staging().join(name)).collect()
+        node.log_dir_names(self.state.log_dirs)
+            .iter()
+            .map(|name| self.cluster_dir.staging().join(name))
+            .collect()
     }
 
-    /// Deletes the earlier cluster, and creates the files of a secured one. Returns the credentials of new users, which
-    /// the caller adds to the metadata.
+    /// Creates the files of a secured cluster after [`Adoption::begin`]. Returns the credentials of new users, which the
+    /// caller adds to the metadata.
     ///
     /// # Errors
-    /// Fails if a file cannot be deleted or written.
-    pub fn replace_earlier(&self) -> Result<Vec<MetadataRecord>, UpError> {
-        let kept: &[&str] =
-            if self.is_returning { &[STAGING, SECURITY, crate::state_file::FILE_NAME] } else { &[STAGING] };
-        let wiped = self.cluster_dir.wipe_except(kept);
-        wiped.map_err(|source| UpError::disk("empty", self.cluster_dir.dir(), source))?;
+    /// Fails if a file cannot be written.
+    pub fn prepare_security(&self) -> Result<Vec<MetadataRecord>, UpError> {
+        let staging = self.cluster_dir.staging();
         if self.is_returning {
-            return Ok(Vec::new());
+            return copy_security(&self.state, self.dir(), &staging).map(|()| Vec::new());
         }
-        Ok(secure::prepare(&self.cluster_dir, &self.state)?.first_records)
+        // The client files get their final paths when the cluster starts.
+        Ok(secure::prepare(&ClusterDir::exported(&staging), &self.state)?.first_records)
     }
 
-    /// Moves the log directories into place, and writes the state. The cluster can then be started.
+    /// Replaces the earlier cluster by the new content. The cluster can then be started.
     ///
     /// # Errors
     /// Fails if a directory cannot be moved, or the state cannot be written.
     pub fn finish(self) -> Result<(), UpError> {
-        let dir = self.cluster_dir.dir();
-        let failed = |source| UpError::disk("write", dir, source);
-        for entry in fs::read_dir(self.staging()).map_err(failed)? {
-            let entry = entry.map_err(failed)?;
-            fs::rename(entry.path(), dir.join(entry.file_name())).map_err(failed)?;
-        }
-        self.state.write(dir).map_err(failed)
+        self.replace_earlier()
+    }
+
+    /// Like [`Adoption::finish`], and starts the nodes without releasing the lock or the ports in between.
+    ///
+    /// # Errors
+    /// Fails like [`Adoption::finish`] and [`crate::up`].
+    pub async fn start(mut self) -> Result<Cluster, UpError> {
+        // A mistake in the settings must not cost the earlier cluster.
+        let staged = secure::prepare(&ClusterDir::exported(&self.cluster_dir.staging()), &self.state)?;
+        up::check_stores(&crate::properties::listeners(&staged.properties)?)?;
+        self.replace_earlier()?;
+        let others = ports_of_other_clusters(self.cluster_dir.root(), &self.state.name);
+        let hosts = std::mem::take(&mut self.hosts);
+        let reserved =
+            Reserved { state: self.state.clone(), hosts, seed: None, is_new: false, has_free_ports: true };
+        up::start(self.cluster_dir.clone(), self.lock.clone(), reserved, &others, Instant::now()).await
+    }
+
+    fn replace_earlier(&self) -> Result<(), UpError> {
+        let replaced = self
+            .state
+            .write(&self.cluster_dir.staging())
+            .and_then(|()| self.cluster_dir.replace_by_staging());
+        replaced.map_err(|source| UpError::disk("write", self.dir(), source))
     }
 }
 
 impl Drop for Adoption {
     fn drop(&mut self) {
         // The next import removes what is left after an error.
-        let _ = fs::remove_dir_all(self.staging());
+        let _ = fs::remove_dir_all(self.cluster_dir.staging());
         if !self.cluster_dir.holds_state() {
             self.cluster_dir.vacate();
         }
@@ -164,7 +220,7 @@ fn plan_adopted(
     spec: &Spec,
     adopted: &AdoptedNodes,
     earlier: Option<&State>,
-    taken: &std::collections::BTreeSet<u16>,
+    taken: &BTreeSet<u16>,
 ) -> Result<Plan, PlanError> {
     let count =
         |has_role: fn(Roles) -> bool| adopted.nodes.iter().filter(|node| has_role(node.roles)).count();
@@ -175,6 +231,7 @@ fn plan_adopted(
         layout: Some(Layout::Separate),
         log_dirs: Some(adopted.log_dirs),
         copy_of: Some(adopted.cluster_id.clone()),
+        node_properties: BTreeMap::new(),
         ..spec.clone()
     };
     if let Some(earlier) = earlier {
@@ -213,5 +270,52 @@ fn plan_adopted(
     plan.state.is_copy = earlier.is_none_or(|earlier| earlier.is_copy);
     plan.state.is_imported = earlier.is_none_or(|earlier| earlier.is_imported);
     plan.state.token_port = earlier.and_then(|earlier| earlier.token_port);
+    plan.state.has_dynamic_quorum = adopted.has_dynamic_quorum;
+    if let Some(earlier) = earlier {
+        plan.state.registry_port = earlier.registry_port;
+        plan.state.authority_of.clone_from(&earlier.authority_of);
+        plan.state.node_properties.clone_from(&earlier.node_properties);
+        plan.state.node_properties.retain(|id, _| adopted.nodes.iter().any(|node| node.id == *id));
+    }
+    plan.set_node_properties(spec)?;
+    Ok(plan)
+}
+
+/// Plans a cluster like a saved one, on other ports. `earlier` is the cluster that it replaces.
+fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan, PlanError> {
+    let new_id = || kr_wire::ids::uuid_text(random_id());
+    let cluster_id = earlier.map_or_else(new_id, |earlier| earlier.cluster_id.clone());
+    let authority_of = saved.authority_of.clone().unwrap_or_else(|| saved.cluster_id.clone());
+    let template = State {
+        name: spec.name.clone(),
+        authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
+        cluster_id,
+        is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
+        is_imported: true,
+        ephemeral: false,
+        token_port: earlier.and_then(|earlier| earlier.token_port),
+        registry_port: saved
+            .registry_port
+            .map(|_| earlier.and_then(|earlier| earlier.registry_port).unwrap_or(0)),
+        ..saved.clone()
+    };
+    let any_port = Spec { port: Some(0), ..spec.clone() };
+    let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
+    let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
+    let first =
+        plan::first_port(if spec.port.is_some() { spec } else { &any_port }, brokers, &BTreeSet::new())?;
+    plan::assign_ports(&mut plan.nodes, first);
+    let Some(earlier) = earlier.filter(|_| spec.port.is_none()) else { return Ok(plan) };
+    for planned in &mut plan.nodes {
+        let Some(same) = earlier.node(planned.node.id) else { continue };
+        let kept = |rule: PortRule, port: u16| if port == 0 { rule } else { PortRule::Exactly(port) };
+        planned.broker_port = planned.broker_port.map(|rule| kept(rule, same.broker_port));
+        planned.controller_port = planned.controller_port.map(|rule| kept(rule, same.controller_port));
+        if planned.node.roles.is_broker()
+            && earlier.properties.get("listeners") == plan.state.properties.get("listeners")
+        {
+            planned.node.listener_ports.clone_from(&same.listener_ports);
+        }
+    }
     Ok(plan)
 }

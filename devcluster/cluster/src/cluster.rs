@@ -1,6 +1,6 @@
 //! Handle of a running cluster: its status and its end. Its faults are in [`crate::faults`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -65,6 +65,10 @@ pub(crate) struct Inner {
     pub(crate) registry: Option<kr_registry_server::Registry>,
     pub(crate) fault_rules: FaultRules,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
+    /// Defaults for replication in this run.
+    pub(crate) replication: BTreeMap<String, String>,
+    /// Held during a change of the nodes, so that changes happen one after the other.
+    pub(crate) reshaping: tokio::sync::Mutex<()>,
     pub(crate) ended: watch::Sender<Option<End>>,
 }
 
@@ -103,22 +107,26 @@ impl Cluster {
     /// # Errors
     /// Fails if a node failed without an injected cause, the faults leave the quorum without a majority, or the timeout has passed.
     pub async fn ready(&self, timeout: Duration) -> Result<(), UpError> {
+        self.ready_without(None, timeout).await
+    }
+
+    /// Like [`Cluster::ready`], but this node may have failed.
+    pub(crate) async fn ready_without(&self, node: Option<i32>, timeout: Duration) -> Result<(), UpError> {
         let began = Instant::now();
-        let state = self.state();
-        let State { name, nodes, .. } = &*state;
-        let own: Vec<i32> = nodes.iter().map(|node| node.id).collect();
-        let voters: Vec<i32> =
-            nodes.iter().filter(|node| node.roles.is_controller()).map(|node| node.id).collect();
+        let name = &self.state().name.clone();
         loop {
             let snapshots = self.snapshots().await;
-            if let Some(failed) =
-                snapshots.iter().find(|snapshot| snapshot.state == "failed" && !snapshot.has_disk_fault)
-            {
+            let has_failed = |snapshot: &&NodeSnapshot| {
+                snapshot.state == "failed" && !snapshot.has_disk_fault && Some(snapshot.node.id) != node
+            };
+            if let Some(failed) = snapshots.iter().find(has_failed) {
                 let reason = failed.reason.clone().unwrap_or_else(|| "failed".to_owned());
                 return Err(UpError::NodeEnded { node: failed.node.id, reason });
             }
             let seen = running(&snapshots, ask_all(&snapshots).await);
-            let seen = readiness::with_quorum(seen, &voters)
+            let own: Vec<i32> = snapshots.iter().map(|snapshot| snapshot.node.id).collect();
+            let controllers: Vec<i32> = self.state().controllers().map(|node| node.id).collect();
+            let seen = readiness::with_quorum(seen, &controllers)
                 .map_err(|reason| UpError::NoQuorum { name: name.clone(), reason })?;
             let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen, &own));
             let Some(reason) = missing else {
@@ -219,12 +227,15 @@ impl Cluster {
         ended.wait_for(Option::is_some).await.ok().and_then(|end| *end).unwrap_or(End::Down)
     }
 
-    /// Stops the brokers while the controllers can still handle their shutdown, then the controllers.
+    /// Stops the observers while the voters can still handle their shutdown, then the voters.
     async fn stop_all(&self) {
-        let state = self.state();
-        let nodes = &state.nodes;
-        let brokers = nodes.iter().filter(|node| !node.roles.is_controller());
-        self.act_on(Action::Stop, brokers.map(|node| node.id).collect()).await;
+        let snapshots = self.snapshots().await;
+        let seen = ask_all(&snapshots).await;
+        let is_observer = |(snapshot, seen): &(&NodeSnapshot, &Seen)| {
+            !snapshot.node.roles.is_controller() || seen.is_observer()
+        };
+        let observers = snapshots.iter().zip(&seen).filter(is_observer);
+        self.act_on(Action::Stop, observers.map(|(_, seen)| seen.id).collect()).await;
         self.act_on_all(Action::Stop).await;
     }
 

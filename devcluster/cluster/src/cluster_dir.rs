@@ -21,7 +21,7 @@ use rustix::fs::{FlockOperation, flock};
 
 use crate::error::UpError;
 use crate::spec::is_valid_name;
-use crate::state_file::{self, State, StateError};
+use crate::state_file::{self, NodeState, State, StateError};
 
 /// File in [`ClusterDir::logs`] that receives the standard error of a background process, usually panics.
 pub const PROCESS_LOG: &str = "process.log";
@@ -29,6 +29,11 @@ pub const PROCESS_LOG: &str = "process.log";
 const LOCK: &str = "lock";
 const LOGS: &str = "logs";
 pub(crate) const SECURITY: &str = "security";
+/// Names of the directory with the future content of a cluster: while it is filled, while the old content is deleted,
+/// and while its entries are moved. With their suffix, a leftover does not prevent a new cluster.
+const STAGING: &str = "import.tmp";
+const COMPLETE: &str = "complete.tmp";
+const MOVING: &str = "moving.tmp";
 const CONTROL: &str = "control.sock";
 /// Maximum length of a socket path. The operating system allows 108 bytes on Linux and 104 on macOS.
 const SOCKET_PATH_MAX: usize = 100;
@@ -130,7 +135,7 @@ impl ClusterDir {
         opened.map_err(|source| UpError::disk("write", &path, source))
     }
 
-    /// Takes the lock. Returns `None` if another process holds it.
+    /// Takes the lock, and finishes a replacement that was interrupted. Returns `None` if another process holds it.
     ///
     /// # Errors
     /// Fails with `NotFound` if the directory does not exist, or was just deleted by the previous holder of the lock.
@@ -140,11 +145,44 @@ impl ClusterDir {
         match flock(&file, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => {
                 let lock = ClusterLock { file: Arc::new(file), path };
-                if lock.is_in_place() { Ok(Some(lock)) } else { Err(io::ErrorKind::NotFound.into()) }
+                if !lock.is_in_place() {
+                    return Err(io::ErrorKind::NotFound.into());
+                }
+                self.finish_replacement()?;
+                Ok(Some(lock))
             }
             Err(rustix::io::Errno::WOULDBLOCK) => Ok(None),
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Returns the directory in which the holder of the lock prepares new content for this one.
+    pub(crate) fn staging(&self) -> PathBuf {
+        self.dir.join(STAGING)
+    }
+
+    /// Replaces the content by that of [`ClusterDir::staging`], which has a state file. If the process is killed, the
+    /// next holder of the lock finds either the old or the new content.
+    pub(crate) fn replace_by_staging(&self) -> io::Result<()> {
+        fs::rename(self.staging(), self.dir.join(COMPLETE))?;
+        self.finish_replacement()
+    }
+
+    fn finish_replacement(&self) -> io::Result<()> {
+        let (complete, moving) = (self.dir.join(COMPLETE), self.dir.join(MOVING));
+        if complete.exists() {
+            self.wipe_except(&[COMPLETE, state_file::FILE_NAME])?;
+            fs::rename(complete, &moving)?;
+        }
+        if moving.exists() {
+            let mut names: Vec<_> =
+                fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
+            // Without the state file, the other entries would look like foreign files.
+            names.sort_by_key(|name| name != state_file::FILE_NAME);
+            names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
+            fs::remove_dir(moving)?;
+        }
+        Ok(())
     }
 
     /// Returns true if a supervisor holds the lock.
@@ -183,11 +221,25 @@ impl ClusterDir {
     }
 
     /// Like [`ClusterDir::wipe`], but also keeps the entries with these names.
-    pub(crate) fn wipe_except(&self, kept: &[&str]) -> io::Result<()> {
+    fn wipe_except(&self, kept: &[&str]) -> io::Result<()> {
         remove_all_but(&self.dir, &[&[LOCK, LOGS], kept].concat())?;
         remove_all_but(&self.logs(), &[PROCESS_LOG])?;
         let _ = fs::remove_file(self.control_socket());
         Ok(())
+    }
+
+    /// Deletes the log directories of a node that is down. Each is renamed first, so a node never finds a part of one.
+    pub(crate) fn delete_node(&self, node: &NodeState, log_dirs: u32) -> Result<(), UpError> {
+        let trash = self.dir.join("deleted.tmp");
+        let _ = fs::remove_dir_all(&trash);
+        node.log_dir_names(log_dirs).iter().map(|name| self.dir.join(name)).try_for_each(|dir| {
+            match fs::rename(&dir, &trash).and_then(|()| fs::remove_dir_all(&trash)) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                    Err(UpError::disk("delete", &dir, error))
+                }
+                _ => Ok(()),
+            }
+        })
     }
 
     /// Deletes the files that [`ClusterDir::create`] and [`ClusterDir::lock`] created, and the directory if it has no
@@ -268,6 +320,37 @@ mod tests {
         cluster_dir.create().expect("created");
         let _new = cluster_dir.lock().expect("lockable").expect("free");
         assert!(!old.is_in_place());
+    }
+
+    #[test]
+    fn interrupted_replacement_leaves_the_old_or_the_new_content() {
+        let cases: [(&[&str], &str); 3] = [
+            (&["cluster.json=old", "node-1/a=old", "import.tmp/node-1/a=new"], "old"),
+            (
+                &[
+                    "cluster.json=old",
+                    "node-2/a=old",
+                    "complete.tmp/cluster.json=new",
+                    "complete.tmp/node-1/a=new",
+                ],
+                "new",
+            ),
+            (&["cluster.json=new", "moving.tmp/node-1/a=new"], "new"),
+        ];
+        for (files, expected) in cases {
+            let root = tempfile::tempdir().expect("a directory");
+            let cluster_dir = ClusterDir::of(root.path(), "dev");
+            cluster_dir.create().expect("created");
+            for (name, content) in files.iter().filter_map(|file| file.split_once('=')) {
+                let path = cluster_dir.dir().join(name);
+                fs::create_dir_all(path.parent().expect("a parent")).expect("created");
+                fs::write(path, content).expect("written");
+            }
+            cluster_dir.lock().expect("lockable").expect("free");
+            let read = |name| fs::read_to_string(cluster_dir.dir().join(name)).ok();
+            let found = ["cluster.json", "node-1/a", "node-2/a"].map(read);
+            assert_eq!(found.each_ref().map(Option::as_deref), [Some(expected), Some(expected), None]);
+        }
     }
 
     #[test]

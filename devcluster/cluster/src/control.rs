@@ -18,6 +18,7 @@ use tokio::net::{UnixListener, UnixStream};
 
 use crate::cluster::{Cluster, Inner};
 use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
+use crate::membership::{ChangedNode, NodeChange, NodeChangeError};
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
 use crate::targets::Target;
@@ -86,6 +87,17 @@ pub enum Request {
         /// Maximum time to wait.
         timeout_ms: u64,
     },
+    /// Add or remove a node, or replace its disk.
+    Node {
+        /// Change to make.
+        change: NodeChange,
+        /// True if the change is only checked.
+        is_dry_run: bool,
+        /// Maximum time for each wait until the cluster is ready.
+        timeout_ms: u64,
+    },
+    /// Stop all nodes until this connection ends. It has no reply in JSON.
+    Freeze,
     /// Shut the cluster down. The reply comes when this is complete.
     Down,
 }
@@ -110,6 +122,8 @@ pub enum Reply {
     Ready,
     /// Reply to `Topics`.
     Topics,
+    /// Reply to `Node`.
+    Node(Box<Result<ChangedNode, NodeChangeError>>),
     /// Reply to `Down`.
     Down,
     /// The request failed.
@@ -233,9 +247,15 @@ impl Remote {
         }
     }
 
-    async fn exchange(&self, request: &Request) -> Result<Reply, RemoteError> {
+    /// Sends a request on a new connection.
+    pub(crate) async fn send(&self, request: &Request) -> io::Result<UnixStream> {
         let mut stream = UnixStream::connect(&self.socket).await?;
         stream.write_all(&line(request)).await?;
+        Ok(stream)
+    }
+
+    async fn exchange(&self, request: &Request) -> Result<Reply, RemoteError> {
+        let stream = self.send(request).await?;
         let mut text = String::new();
         BufReader::new(stream).take(LINE_MAX_BYTES).read_line(&mut text).await?;
         if text.is_empty() {
@@ -281,6 +301,8 @@ async fn serve_connection(stream: UnixStream, cluster: Weak<Inner>) {
     while matches!(read.read_line(&mut text).await, Ok(count) if count > 0) {
         let Some(cluster) = Cluster::upgrade(&cluster) else { return };
         let reply = match serde_json::from_str(&text) {
+            // An error means that the other process has gone.
+            Ok(Request::Freeze) => return drop(cluster.serve_freeze(read, write).await),
             Ok(request) => answer(&cluster, request).await,
             Err(error) => failure(format!("cannot read the request: {error}"), None),
         };
@@ -347,6 +369,10 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
                 Err(error) => failure(error.to_string(), None),
             }
         }
+        Request::Node { change, is_dry_run, timeout_ms } => Reply::Node(Box::new(
+            cluster.change_node(&change, is_dry_run, Duration::from_millis(timeout_ms)).await,
+        )),
+        Request::Freeze => unreachable!("it takes over its connection"),
         Request::Down => {
             cluster.down().await;
             Reply::Down

@@ -14,9 +14,13 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 
 pub(crate) use self::faults::FaultCommand;
 use self::faults::Faults;
+use crate::error::UpError;
+use crate::faults::ledger::Effect;
 use crate::host::{Handle, Host, HostState, Site};
 use crate::logs;
-use crate::state_file::NodeState;
+use crate::open_files::Shares;
+use crate::secure::NodeSettings;
+use crate::state_file::{NodeState, State};
 use crate::status::{Action, NodeReport};
 
 /// Maximum number of queued commands. Much more than a user and some tests send at the same time.
@@ -36,10 +40,23 @@ pub(crate) enum Command {
     },
     /// Change or return the other faults.
     Fault(FaultCommand),
+    /// Take the state after a change of the nodes. A node that is no longer in it must be down.
+    Reshape(Box<NewShape>, oneshot::Sender<()>),
+    /// Give a node that is down empty directories, and end the faults of its disks.
+    ReplaceDisk(i32, oneshot::Sender<Result<(), UpError>>),
     /// Kill the remaining nodes, release the ports and end the dispatcher.
     End(oneshot::Sender<()>),
     /// The thread of a node has ended.
     Ended { node: i32, run: u64, exit: Exit },
+}
+
+/// Settings of a cluster after a change of its nodes.
+pub(crate) struct NewShape {
+    pub(crate) state: State,
+    pub(crate) settings: NodeSettings,
+    pub(crate) shares: Shares,
+    /// Nodes that were added. They are not started yet.
+    pub(crate) added: Vec<Host>,
 }
 
 /// State of a node at one moment.
@@ -110,6 +127,11 @@ impl Dispatcher {
                 Command::Act { action, nodes, duration, reply } => self.act(action, nodes, duration, reply),
                 Command::Ended { node, run, exit } => self.ended(node, run, exit),
                 Command::Fault(command) => self.handle_fault(command),
+                Command::Reshape(shape, reply) => {
+                    self.reshape(*shape);
+                    let _ = reply.send(());
+                }
+                Command::ReplaceDisk(node, reply) => drop(reply.send(self.replace_disk(node))),
                 Command::End(reply) => {
                     drop(self);
                     let _ = reply.send(());
@@ -117,6 +139,22 @@ impl Dispatcher {
                 }
             }
         }
+    }
+
+    fn reshape(&mut self, NewShape { state, settings, shares, added }: NewShape) {
+        self.hosts.keys().filter(|id| state.node(**id).is_none()).for_each(|id| self.faults.forget(*id));
+        self.hosts.retain(|id, _| state.node(*id).is_some());
+        self.hosts.extend(added.into_iter().map(|host| (host.node.id, host)));
+        // An empty directory now gets its metadata from the quorum.
+        self.site.seed = None;
+        (self.site.state, self.site.settings, self.site.shares) = (state, settings, shares);
+    }
+
+    fn replace_disk(&mut self, id: i32) -> Result<(), UpError> {
+        self.hosts.get_mut(&id).map_or(Ok(()), |host| host.replace_disk(&self.site))?;
+        self.faults.ledger.remove(|effect| matches!(effect, Effect::Disk { node, .. } if *node == id));
+        (self.log)(Level::Info, &format!("replaced the disk of node {id}"));
+        Ok(())
     }
 
     fn snapshots(&self) -> Vec<NodeSnapshot> {

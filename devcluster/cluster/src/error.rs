@@ -165,6 +165,11 @@ impl UpError {
             Self::Registry { .. } => {
                 "start the cluster with --no-schema-registry, and check the topic _schemas"
             }
+            Self::Running(OptionRefused { name, option, .. })
+                if ["--nodes ", "--controllers "].iter().any(|start| option.starts_with(start)) =>
+            {
+                return Some(format!("use `kr dev node add --name {name}` or `kr dev node remove`"));
+            }
             Self::Running(OptionRefused { name, .. }) => {
                 return Some(format!("run `kr dev down --name {name}` first, or choose another --name"));
             }

@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
-use crate::cluster_dir::ClusterDir;
+use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
 use crate::properties::replication_defaults;
 use crate::secure::{self, SecurityDir};
@@ -27,10 +27,7 @@ pub fn hand_over(
 ) -> Result<BTreeMap<String, String>, UpError> {
     let target = ClusterDir::exported(target);
     let security = SecurityDir::of(&target);
-    if state.secure.is_some() {
-        let source = SecurityDir::of(cluster_dir);
-        copy(source.path(), security.path()).map_err(|error| UpError::disk("copy", source.path(), error))?;
-    }
+    copy_security(state, cluster_dir.dir(), target.dir())?;
     let lasting = state.lasting();
     let mut properties = replication_defaults(state);
     properties.extend(secure::prepare(&target, &lasting)?.properties);
@@ -38,6 +35,18 @@ pub fn hand_over(
         fs::remove_file(path).map_err(|error| UpError::disk("delete", path, error))?;
     }
     Ok(properties)
+}
+
+/// Copies the certificates and users of a secured cluster from its directory to another.
+///
+/// # Errors
+/// Fails if a file cannot be copied.
+pub fn copy_security(state: &State, from: &Path, to: &Path) -> Result<(), UpError> {
+    if state.secure.is_none() {
+        return Ok(());
+    }
+    let source = from.join(SECURITY);
+    copy(&source, &to.join(SECURITY)).map_err(|error| UpError::disk("copy", &source, error))
 }
 
 /// Copies a directory. Files keep their permissions.

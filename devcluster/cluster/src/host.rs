@@ -1,21 +1,23 @@
 //! Node of a running cluster: its ports, its thread and its state.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
-use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, Seed, Voter};
+use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter};
 use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 
 use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
 use crate::logs;
 use crate::open_files::Shares;
 use crate::ports::Port;
-use crate::properties::{import_defaults, replication_defaults};
+use crate::properties::import_defaults;
 use crate::secure::NodeSettings;
 use crate::state_file::{NodeState, State};
 
@@ -37,9 +39,28 @@ pub(crate) struct Site {
     pub(crate) node_secret: NodeSecret,
     pub(crate) fault_rules: FaultRules,
     pub(crate) settings: NodeSettings,
+    /// Defaults for replication. They stay the same while brokers come and go, so that all nodes agree.
+    pub(crate) replication: BTreeMap<String, String>,
 }
 
 impl Site {
+    /// Formats the nodes of a new cluster with its controllers as the first voters of a dynamic quorum. A node that
+    /// finds its directory empty later gets a new directory id, and is an observer.
+    pub(crate) fn format_with_voters(&self) -> Result<(), UpError> {
+        let initial_voters: BTreeMap<NodeId, DirectoryId> =
+            self.state.controllers().map(|node| (NodeId(node.id), DirectoryId(random_id()))).collect();
+        self.state.nodes.iter().try_for_each(|node| {
+            let directory = initial_voters.get(&NodeId(node.id)).copied().unwrap_or(DirectoryId(random_id()));
+            let quorum = QuorumMode::Dynamic { initial_voters: initial_voters.clone() };
+            let formatted =
+                kr_node::format(&NodeConfig { quorum, ..self.config(node) }, &self.disk, directory);
+            formatted.map_err(|error| UpError::NodeEnded {
+                node: node.id,
+                reason: format!("could not start: {error}"),
+            })
+        })
+    }
+
     fn config(&self, node: &NodeState) -> NodeConfig {
         let voters = self.state.nodes.iter().filter(|other| other.roles.is_controller());
         let voters = voters.map(|other| Voter {
@@ -47,9 +68,14 @@ impl Site {
             host: HOST.to_owned(),
             port: other.controller_port,
         });
-        let mut properties = replication_defaults(&self.state);
+        let mut properties = self.replication.clone();
         properties.extend(import_defaults(&self.state));
         properties.extend(self.settings.properties.clone());
+        properties.extend(self.state.node_properties.get(&node.id).cloned().unwrap_or_default());
+        let quorum = match self.state.has_dynamic_quorum {
+            true => QuorumMode::Dynamic { initial_voters: BTreeMap::new() },
+            false => QuorumMode::Static,
+        };
         let names = node.log_dir_names(self.state.log_dirs);
         let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
         let first = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
@@ -61,6 +87,8 @@ impl Site {
             listener_ports: node.listener_ports.clone(),
             controller_port: node.controller_port,
             voters: voters.collect(),
+            quorum,
+            feature_levels: self.state.feature_levels.clone(),
             rack: node.rack.clone(),
             profile: self.state.profile,
             properties,
@@ -158,6 +186,16 @@ impl Host {
         self.run += 1;
         self.state = HostState::Running(handle.clone());
         Ok(handle)
+    }
+
+    /// Deletes the directories of a node that is down, and forgets what its disk had not flushed.
+    pub(crate) fn replace_disk(&mut self, site: &Site) -> Result<(), UpError> {
+        if self.state.handle().is_some() {
+            let reason = "was started again before its disk was replaced".to_owned();
+            return Err(UpError::NodeEnded { node: self.node.id, reason });
+        }
+        self.disk = None;
+        site.cluster_dir.delete_node(&self.node, site.state.log_dirs)
     }
 
     /// Gives exactly these directories a defect.

@@ -14,6 +14,7 @@ mod dispatcher;
 mod error;
 mod fault_rules;
 mod faults;
+mod freeze;
 mod handover;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod heap;
@@ -24,6 +25,8 @@ mod links;
 mod listen;
 mod logs;
 mod lookup;
+mod membership;
+mod node_ids;
 mod open_files;
 mod plan;
 mod plan_error;
@@ -32,6 +35,7 @@ mod properties;
 mod readiness;
 mod registry;
 mod reservation;
+mod reshape;
 mod running;
 mod secure;
 mod secure_mode;
@@ -44,7 +48,7 @@ mod up;
 
 pub use kr_node::{
     Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RuleError, RuleState, RuleStatus, Selector,
-    SelectorError, Source, injectable_errors,
+    SelectorError, Source, injectable_errors, parse_feature_level,
 };
 
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
@@ -56,15 +60,17 @@ pub use crate::dispatcher::Notice;
 pub use crate::error::UpError;
 pub use crate::fault_rules::awaited_hits;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
-pub use crate::handover::hand_over;
+pub use crate::freeze::FrozenCluster;
+pub use crate::handover::{copy_security, hand_over};
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};
 pub use crate::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};
+pub use crate::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
 pub use crate::open_files::TooFew;
 pub use crate::plan::check;
 pub use crate::plan_error::PlanError;
 pub use crate::ports::PortError;
-pub use crate::properties::without_effect;
+pub use crate::properties::{is_deployment_property, too_few_brokers, without_effect};
 pub use crate::registry::registry_variables;
 pub use crate::running::OptionRefused;
 pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};
@@ -73,7 +79,10 @@ pub use crate::secure::{
     write_login,
 };
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
-pub use crate::spec::{BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name};
+pub use crate::spec::{
+    BadTopic, KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, RegistryChoice, Spec, TopicSpec,
+    is_valid_name,
+};
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, profile_name};
 pub use crate::targets::{Partition, Target, TargetError};

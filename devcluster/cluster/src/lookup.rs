@@ -2,6 +2,8 @@
 //!
 //! The supervisor logs in as a node. It therefore needs no user, certificate or ACL, whatever the listeners are.
 
+mod topology;
+
 use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! Plans a cluster from the user's options and the existing state. Pure functions.
 //!
-//! A cluster keeps its identity, ports and quorum forever. A later start can add brokers and change properties and the
+//! A later start keeps the identity, ports and controllers of a cluster. It can add brokers, and change properties and the
 //! profile.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,11 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_node::{Listeners, Roles, Seed};
 
 use crate::listen::is_localhost;
+use crate::node_ids::{self, check_count, listed, next_id};
 use crate::plan_error::PlanError;
 use crate::properties;
-use crate::secure_mode::describe_mode;
+use crate::running::differing_first_option;
+use crate::secure_mode::{SecureMode, describe_mode};
 use crate::secure_properties::planned_properties;
-use crate::spec::{Layout, MAX_NODES, Spec, is_valid_name};
+use crate::spec::{KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, Spec, is_valid_name};
 use crate::state_file::{NodeState, State};
 
 /// Default port of the first broker, as in Kafka.
@@ -21,10 +23,9 @@ const BROKER_PORT: u16 = 9092;
 const CONTROLLER_DISTANCE: u16 = 10_000;
 /// Distance between the port ranges of clusters without a chosen port.
 const BLOCK: u16 = 100;
-/// Id of the first node that is only a controller.
-const FIRST_CONTROLLER_ID: i32 = 101;
-const DEFAULT_NODES: u32 = 3;
-const DEFAULT_CONTROLLERS: u32 = 3;
+/// First levels of `metadata.version` with SCRAM credentials, and with several log directories.
+const SCRAM_LEVEL: i16 = 11;
+const DIRECTORIES_LEVEL: i16 = 17;
 /// Maximum number of log directories per broker.
 const MAX_LOG_DIRS: u32 = 10;
 
@@ -50,6 +51,15 @@ pub struct NodePlan {
     pub controller_port: Option<PortRule>,
 }
 
+impl NodePlan {
+    /// Plans a node without a rack and without ports.
+    pub(crate) fn new(id: i32, roles: Roles) -> Self {
+        let listener_ports = BTreeMap::new();
+        let node = NodeState { id, roles, rack: None, broker_port: 0, listener_ports, controller_port: 0 };
+        Self { node, broker_port: None, controller_port: None }
+    }
+}
+
 /// Planned cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
@@ -61,6 +71,20 @@ pub struct Plan {
     pub more_listeners: Vec<(String, PortRule)>,
 }
 
+impl Plan {
+    /// Adds the properties of single nodes, which must be in the plan.
+    pub(crate) fn set_node_properties(&mut self, spec: &Spec) -> Result<(), PlanError> {
+        let ids: Vec<i32> = self.nodes.iter().map(|planned| planned.node.id).collect();
+        for (id, properties) in &spec.node_properties {
+            if !ids.contains(id) {
+                return Err(PlanError::NoSuchNode { id: *id, nodes: listed(ids) });
+            }
+            self.state.node_properties.entry(*id).or_default().extend(properties.clone());
+        }
+        Ok(())
+    }
+}
+
 /// Rejects options that are never valid, whatever the existing state.
 pub fn check(spec: &Spec) -> Result<(), PlanError> {
     if !is_valid_name(&spec.name) {
@@ -69,7 +93,29 @@ pub fn check(spec: &Spec) -> Result<(), PlanError> {
     if spec.advertise.is_some() && spec.listen.is_none_or(is_localhost) {
         return Err(PlanError::AdvertiseWithoutListen);
     }
+    spec.node_properties.values().try_for_each(properties::check_of_node)?;
+    check_feature_levels(spec)?;
     properties::check(&spec.properties)
+}
+
+/// Rejects feature levels that the nodes do not support, or that are too low for another option.
+fn check_feature_levels(spec: &Spec) -> Result<(), PlanError> {
+    kr_node::check_feature_levels(&spec.feature_levels).map_err(PlanError::Conflict)?;
+    if spec.metadata.is_some() && spec.feature_levels.keys().any(|name| name != KRAFT_VERSION) {
+        return Err(PlanError::ConflictsWithMetadata("--metadata-version and --feature"));
+    }
+    let is_below =
+        |level: i16| spec.feature_levels.get(METADATA_VERSION).is_some_and(|chosen| *chosen < level);
+    let too_old = |option: &str, version: &str| {
+        Err(PlanError::Conflict(format!("{option} needs {METADATA_VERSION} {version} or later")))
+    };
+    if spec.secure == Some(SecureMode::Scram) && is_below(SCRAM_LEVEL) {
+        return too_old("--secure scram", "3.5-IV2");
+    }
+    if spec.log_dirs > Some(1) && is_below(DIRECTORIES_LEVEL) {
+        return too_old("--log-dirs", "3.7-IV2");
+    }
+    Ok(())
 }
 
 /// Returns the listeners of the cluster, after checking that the options for security fit together.
@@ -124,9 +170,11 @@ pub fn plan(
     {
         plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
     }
+    plan.set_node_properties(spec)?;
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
     plan.state.advertise = spec.advertise.clone();
+    plan.state.advertised_ports.clear();
     plan.state.wrong_certificate = spec.wrong_certificate;
     plan.state.learns_acls = spec.learn_acls;
     if let Some(choice) = spec.registry {
@@ -142,42 +190,21 @@ pub fn plan(
 }
 
 fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, PlanError> {
-    let brokers = check_count("brokers", spec.nodes.unwrap_or(DEFAULT_NODES), MAX_NODES)?;
-    let layout = spec.layout.unwrap_or_default();
-    let most = if layout == Layout::Combined { brokers } else { MAX_NODES };
-    // An even number of controllers tolerates no more failures than the odd number below it.
-    let by_default = if brokers < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };
-    let controllers = check_count("controllers", spec.controllers.unwrap_or(by_default), most)?;
-    let first = first_port(spec, brokers, taken)?;
-
-    let mut nodes = Vec::new();
-    for index in 0..brokers {
-        let roles = match layout {
-            Layout::Combined if index < controllers => Roles::Combined,
-            _ => Roles::Broker,
-        };
-        nodes.push(broker(spec, index, roles, first));
+    let roles = node_ids::roles(spec)?;
+    let first = first_port(spec, roles.values().filter(|roles| roles.is_broker()).count() as u32, taken)?;
+    let mut nodes: Vec<NodePlan> = roles.into_iter().map(|(id, roles)| NodePlan::new(id, roles)).collect();
+    for (index, planned) in nodes.iter_mut().filter(|planned| planned.node.roles.is_broker()).enumerate() {
+        planned.node.rack = rack(&spec.racks, index);
     }
-    if layout == Layout::Separate {
-        for index in 0..controllers {
-            let node = NodeState {
-                id: FIRST_CONTROLLER_ID + index as i32,
-                roles: Roles::Controller,
-                rack: None,
-                broker_port: 0,
-                listener_ports: BTreeMap::new(),
-                controller_port: 0,
-            };
-            let controller_port = Some(controller_port_rule(first, index));
-            nodes.push(NodePlan { node, broker_port: None, controller_port });
-        }
-    }
+    assign_ports(&mut nodes, first);
     let profile = spec.profile.unwrap_or_default();
     let mut state =
         State::new(spec.name.clone(), spec.copy_of.clone().unwrap_or(new_id), profile, spec.ephemeral);
     state.secure = spec.secure;
     state.is_copy = spec.copy_of.is_some();
     state.properties = spec.properties.clone();
+    state.feature_levels = spec.feature_levels.clone();
+    state.has_dynamic_quorum = state.feature_levels.remove(KRAFT_VERSION) > Some(0);
     state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
@@ -187,21 +214,17 @@ fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) 
     if spec.nodes.is_some() {
         return Err(PlanError::ConflictsWithMetadata("--nodes"));
     }
+    if !spec.node_ids.is_empty() {
+        return Err(PlanError::ConflictsWithMetadata("--node-ids"));
+    }
     if !spec.racks.is_empty() {
         return Err(PlanError::ConflictsWithMetadata("--racks"));
     }
     let count = u32::try_from(seed.brokers.len()).unwrap_or(u32::MAX);
-    let mut plan = plan_new(&Spec { nodes: Some(count), ..spec.clone() }, taken, new_id)?;
-    let last = seed.brokers.keys().next_back().copied().unwrap_or_default();
-    let mut brokers = seed.brokers.iter();
-    let mut next_controller = last.max(FIRST_CONTROLLER_ID - 1);
+    let node_ids = seed.brokers.keys().copied().collect();
+    let mut plan = plan_new(&Spec { nodes: Some(count), node_ids, ..spec.clone() }, taken, new_id)?;
     for planned in &mut plan.nodes {
-        if planned.node.roles == Roles::Controller {
-            next_controller = next_controller.saturating_add(1);
-            planned.node.id = next_controller;
-        } else if let Some((id, rack)) = brokers.next() {
-            (planned.node.id, planned.node.rack) = (*id, rack.clone());
-        }
+        planned.node.rack = seed.brokers.get(&planned.node.id).cloned().flatten();
     }
     Ok(plan)
 }
@@ -217,6 +240,9 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     if other_count || other_layout {
         let roles = if is_separate { "separate" } else { "combined" };
         return Err(PlanError::Quorum { name: name(), has: format!("{controllers} {roles} controllers") });
+    }
+    if let Some((option, has)) = differing_first_option(spec, observed) {
+        return Err(PlanError::OnlyWhenNew { name: name(), option, has });
     }
     let first = brokers.first().map_or(BROKER_PORT, |node| node.broker_port);
     if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first) {
@@ -248,11 +274,9 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
         .collect();
     let last_port = brokers.iter().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
     for index in brokers.len() as u32..wanted {
-        let mut added = broker(spec, index, Roles::Broker, None);
-        // The ids of a cluster that began as a copy need not start at 1.
-        while nodes.iter().any(|planned| planned.node.id == added.node.id) {
-            added.node.id += 1;
-        }
+        let roles = nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect();
+        let mut added = NodePlan::new(next_id(&roles, Roles::Broker), Roles::Broker);
+        added.node.rack = rack(index as usize);
         added.broker_port = Some(last_port.checked_add(1).map_or(PortRule::Any, PortRule::From));
         nodes.push(added);
     }
@@ -267,23 +291,15 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 
-fn check_count(what: &'static str, count: u32, max: u32) -> Result<u32, PlanError> {
-    if (1..=max).contains(&count) { Ok(count) } else { Err(PlanError::Count { what, count, max }) }
-}
-
-/// Plans the broker with this index. `first` is the port of the first broker, or `None` for any free ports.
-fn broker(spec: &Spec, index: u32, roles: Roles, first: Option<u16>) -> NodePlan {
-    let node = NodeState {
-        id: index as i32 + 1,
-        roles,
-        rack: rack(&spec.racks, index as usize),
-        broker_port: 0,
-        listener_ports: BTreeMap::new(),
-        controller_port: 0,
-    };
-    let broker_port = first.map_or(PortRule::Any, |first| PortRule::Exactly(first + index as u16));
-    let controller_port = roles.is_controller().then(|| controller_port_rule(first, index));
-    NodePlan { node, broker_port: Some(broker_port), controller_port }
+/// Gives the nodes new ports. `first` is the port of the first broker, or `None` for any free ports.
+pub(crate) fn assign_ports(nodes: &mut [NodePlan], first: Option<u16>) {
+    for (index, planned) in (0..).zip(nodes.iter_mut().filter(|planned| planned.node.roles.is_broker())) {
+        planned.broker_port = Some(first.map_or(PortRule::Any, |first| PortRule::Exactly(first + index)));
+        planned.node.listener_ports.clear();
+    }
+    for (index, planned) in (0..).zip(nodes.iter_mut().filter(|planned| planned.node.roles.is_controller())) {
+        planned.controller_port = Some(controller_port_rule(first, index));
+    }
 }
 
 fn rack(racks: &[String], index: usize) -> Option<String> {
@@ -298,7 +314,7 @@ fn controller_port_rule(first: Option<u16>, index: u32) -> PortRule {
 
 /// Returns the port of the first broker, or `None` for any free ports. By default, it is the first port of a range that
 /// no other cluster uses.
-fn first_port(spec: &Spec, brokers: u32, taken: &BTreeSet<u16>) -> Result<Option<u16>, PlanError> {
+pub(crate) fn first_port(spec: &Spec, brokers: u32, taken: &BTreeSet<u16>) -> Result<Option<u16>, PlanError> {
     let last = |first: u16| first.checked_add(brokers as u16 - 1);
     match spec.port {
         Some(0) => Ok(None),
@@ -481,6 +497,39 @@ mod tests {
         assert!(refused(Spec { layout: Some(Layout::Separate), ..spec() }).contains("quorum"));
         assert!(refused(Spec { port: Some(7000), ..spec() }).contains("from 9092"));
         assert!(refused(Spec { racks: vec!["a".to_owned()], ..spec() }).contains("racks"));
+    }
+
+    #[test]
+    fn ids_and_feature_levels_apply_to_a_new_cluster_and_may_be_repeated() {
+        let levels = |version| [(METADATA_VERSION.to_owned(), version), (KRAFT_VERSION.to_owned(), 1)].into();
+        let chosen = Spec { node_ids: vec![0, 5], feature_levels: levels(25), ..spec() };
+        let state = state_after(fresh(&chosen).expect("a plan"));
+        assert!(state.has_dynamic_quorum);
+        assert_eq!(state.bootstrap(), "127.0.0.1:9092,127.0.0.1:9093");
+        let again = |spec: &Spec| plan(spec, None, Some(&state), &BTreeSet::new(), String::new()).map(|_| ());
+        assert_eq!(again(&chosen), Ok(()));
+        let refused = |spec: Spec| again(&spec).expect_err("refused").to_string();
+        assert!(refused(Spec { node_ids: vec![1, 2], ..spec() }).ends_with("with the brokers 0,5"));
+        assert!(refused(Spec { feature_levels: levels(27), ..spec() }).contains("metadata.version=27"));
+    }
+
+    #[test]
+    fn metadata_version_must_support_the_other_options() {
+        let old = || Spec { feature_levels: [(METADATA_VERSION.to_owned(), 10)].into(), ..spec() };
+        assert_eq!(check(&old()), Ok(()));
+        assert!(check(&Spec { secure: Some(SecureMode::Scram), ..old() }).is_err());
+        assert!(check(&Spec { log_dirs: Some(2), ..old() }).is_err());
+        assert!(check(&Spec { metadata: Some("file".into()), ..old() }).is_err());
+    }
+
+    #[test]
+    fn properties_of_a_node_need_that_node() {
+        let of = |id| {
+            let node_properties = [(id, [("num.partitions".to_owned(), "4".to_owned())].into())].into();
+            fresh(&Spec { node_properties, ..spec() }).map(|plan| plan.state.node_properties.len())
+        };
+        assert_eq!(of(2), Ok(1));
+        assert_eq!(of(4), Err(PlanError::NoSuchNode { id: 4, nodes: "1,2,3".to_owned() }));
     }
 
     #[test]

@@ -38,8 +38,8 @@ pub enum PlanError {
         /// Requested number of log directories.
         wanted: u32,
     },
-    /// The quorum would change. It is fixed when the cluster is created.
-    #[error("cluster \"{name}\" was created with {has}; its quorum cannot be changed")]
+    /// The controllers would change, which is possible only while the cluster runs.
+    #[error("cluster \"{name}\" has {has}; `kr dev up` cannot change its quorum")]
     Quorum {
         /// Name of the cluster.
         name: String,
@@ -77,9 +77,33 @@ pub enum PlanError {
         /// Name of the cluster.
         name: String,
     },
-    /// An option conflicts with the brokers in the metadata snapshot.
-    #[error("the metadata snapshot defines the brokers; leave out {0}")]
+    /// An option conflicts with the content of the metadata snapshot.
+    #[error("the metadata snapshot defines the brokers and the feature levels; leave out {0}")]
     ConflictsWithMetadata(&'static str),
+    /// An option applies only to a new cluster, and the existing one differs.
+    #[error("cannot apply {option}: cluster \"{name}\" exists{has}")]
+    OnlyWhenNew {
+        /// Name of the cluster.
+        name: String,
+        /// Option with its value.
+        option: String,
+        /// Current value: a phrase that starts with a space.
+        has: String,
+    },
+    /// Options contradict each other, or a feature level is not possible.
+    #[error("{0}")]
+    Conflict(String),
+    /// A property is set for a node that the cluster does not have.
+    #[error("cannot set properties of node {id}: the nodes are {nodes}")]
+    NoSuchNode {
+        /// Id in the option.
+        id: i32,
+        /// Ids that exist.
+        nodes: String,
+    },
+    /// A property of the listeners or the authorizer is set for a single node.
+    #[error("property {0} must be the same on all nodes")]
+    SharedProperty(String),
     /// A property that is mistyped, or that belongs to a plugin or another release of Kafka.
     #[error("`kr dev` does not support the broker property \"{0}\"")]
     UnknownProperty(String),
@@ -114,9 +138,14 @@ impl PlanError {
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Shrink { .. }
-            | Self::LogDirs { .. }
-            | Self::Quorum { .. }
+            Self::Shrink { .. } | Self::Quorum { .. } => Some(
+                "leave out the option and use `kr dev node` while the cluster runs, or start again with --fresh",
+            ),
+            Self::OnlyWhenNew { option, .. } if option.starts_with("--feature") => {
+                Some("leave out the option and use `kr feature upgrade`, or start again with --fresh")
+            }
+            Self::LogDirs { .. }
+            | Self::OnlyWhenNew { .. }
             | Self::Port { .. }
             | Self::Racks { .. }
             | Self::SecureMode { .. }
@@ -124,7 +153,8 @@ impl PlanError {
                 Some("leave out the option, use another --name, or start again with --fresh")
             }
             Self::UnknownProperty(_) => Some("list the properties with `kr broker config get 1 --all`"),
-            Self::ConflictsWithMetadata(_) => None,
+            Self::SharedProperty(_) => Some("set it for all nodes with `kr dev up --set KEY=VALUE`"),
+            Self::ConflictsWithMetadata(_) | Self::Conflict(_) | Self::NoSuchNode { .. } => None,
             Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {
                 None
             }

@@ -12,16 +12,45 @@ use crate::state_file::State;
 
 /// Properties that the cluster sets for each node itself, each with the option that influences it.
 const OWN: [(&str, &str); 9] = [
-    ("broker.id", "-n"),
+    ("broker.id", "--node-ids"),
     ("broker.rack", "--racks"),
     ("controller.quorum.bootstrap.servers", "--controllers"),
     ("controller.quorum.voters", "--controllers"),
     ("log.dir", "--log-dirs"),
     ("log.dirs", "--log-dirs"),
     ("metadata.log.dir", "--name"),
-    ("node.id", "-n"),
+    ("node.id", "--node-ids"),
     ("process.roles", "--roles"),
 ];
+
+/// Properties that decide how nodes reach each other and log in. They cannot differ between nodes.
+const SHARED: [&str; 9] = [
+    "advertised.listeners",
+    "authorizer.class.name",
+    "controller.listener.names",
+    "inter.broker.listener.name",
+    "kr.quotas.enforce",
+    "listener.security.protocol.map",
+    "listeners",
+    "security.inter.broker.protocol",
+    "super.users",
+];
+
+/// Returns true if a property in the configuration of another cluster describes its ids, directories, listeners or
+/// logins. A dev cluster has its own.
+pub fn is_deployment_property(name: &str) -> bool {
+    OWN.iter().any(|(own, _)| *own == name)
+        || (SHARED.contains(&name) && !["kr.quotas.enforce", "super.users"].contains(&name))
+        || ["listener.name.", "sasl.", "ssl."].iter().any(|start| name.starts_with(start))
+}
+
+/// Like [`check`], for the properties of a single node.
+pub(crate) fn check_of_node(properties: &BTreeMap<String, String>) -> Result<(), PlanError> {
+    match properties.keys().find(|name| SHARED.contains(&name.as_str())) {
+        Some(name) => Err(PlanError::SharedProperty(name.clone())),
+        None => check(properties),
+    }
+}
 
 /// Rejects properties that are unknown, that the cluster sets itself, or whose value is invalid.
 pub(crate) fn check(properties: &BTreeMap<String, String>) -> Result<(), PlanError> {
@@ -66,8 +95,20 @@ pub(crate) fn replication_defaults(state: &State) -> BTreeMap<String, String> {
     defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
 }
 
-/// Returns the defaults that pause retention in an imported cluster. Its data can be weeks old, and the original may
-/// have kept it longer than Kafka's defaults do.
+/// Returns a warning if a replication factor in these properties exceeds the number of brokers.
+pub fn too_few_brokers(properties: &BTreeMap<String, String>, brokers: usize) -> Option<String> {
+    let is_too_high = |(name, value): &(&String, &String)| {
+        name.ends_with(".replication.factor")
+            && value.trim().parse().is_ok_and(|factor: usize| factor > brokers)
+    };
+    let settings: Vec<String> =
+        properties.iter().filter(is_too_high).map(|(name, value)| format!("{name}={value}")).collect();
+    let brokers = kr_text::count::counted(brokers, "broker");
+    (!settings.is_empty())
+        .then(|| format!("with {brokers}, no topic can be created with {}", settings.join(", ")))
+}
+
+/// Returns the defaults that pause retention in a cluster from an import or a snapshot. Its data can be weeks old.
 pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
     const TEN_YEARS_MS: &str = "315360000000";
     const LONGEST_INT: &str = "2147483647";
@@ -105,8 +146,23 @@ mod tests {
             assert_eq!(checked(name, value), Ok(()), "{name}");
         }
         assert!(matches!(checked("num.partitions", "many"), Err(PlanError::PropertyValue { .. })));
-        let own = PlanError::OwnProperty { name: "node.id".to_owned(), option: "-n" };
+        let own = PlanError::OwnProperty { name: "node.id".to_owned(), option: "--node-ids" };
         assert_eq!(checked("node.id", "7"), Err(own));
+    }
+
+    #[test]
+    fn listeners_cannot_differ_between_nodes() {
+        let checked = |name: &str, value: &str| check_of_node(&[(name.to_owned(), value.to_owned())].into());
+        assert_eq!(checked("num.partitions", "4"), Ok(()));
+        assert!(matches!(checked("listeners", "SSL://:1"), Err(PlanError::SharedProperty(_))));
+        assert!(matches!(checked("node.id", "7"), Err(PlanError::OwnProperty { .. })));
+    }
+
+    #[test]
+    fn replication_factor_above_the_number_of_brokers_gives_a_warning() {
+        let properties = [("default.replication.factor".to_owned(), "3".to_owned())].into();
+        assert_eq!(too_few_brokers(&properties, 3), None);
+        assert!(too_few_brokers(&properties, 2).expect("a warning").ends_with("replication.factor=3"));
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! committed at the time of the check, and every running controller follows the active one. A wait also lasts until
 //! every partition that can get a leader has one. It does not wait for what the injected faults make impossible.
 
-use kr_node::{ControllerStatus, NodeStatus};
+use kr_node::{ControllerStatus, NodeStatus, QuorumStatus};
 
 /// Response of a node to a status request.
 #[derive(Clone, Debug)]
@@ -17,19 +17,53 @@ pub struct Seen {
     pub cut_off: Vec<i32>,
 }
 
+impl Seen {
+    /// Returns true if the node knows the voters of a dynamic quorum, and is not one of them.
+    pub(crate) fn is_observer(&self) -> bool {
+        self.status
+            .as_ref()
+            .is_some_and(|status| is_dynamic(&status.quorum) && !self.votes_in(&status.quorum))
+    }
+
+    /// Returns true if the node is a voter according to this status. With a new disk, it is not the same voter.
+    pub(crate) fn votes_in(&self, quorum: &QuorumStatus) -> bool {
+        let own = self.status.as_ref().map(|status| status.quorum.directory);
+        let voter = quorum.voters.iter().find(|(id, _)| id.0 == self.id);
+        voter.is_some_and(|(_, directory)| directory.is_none() || own.is_none() || *directory == own)
+    }
+}
+
+/// Returns true if the voters come from the metadata log. A node knows this before it knows the committed level.
+fn is_dynamic(quorum: &QuorumStatus) -> bool {
+    quorum.voters.values().any(Option::is_some)
+}
+
+/// Returns the status of the node that knows the most about the quorum.
+pub(crate) fn newest_quorum(seen: &[Seen]) -> Option<&QuorumStatus> {
+    let known = seen.iter().filter_map(|seen| Some(&seen.status.as_ref()?.quorum));
+    known.filter(|quorum| !quorum.voters.is_empty()).max_by_key(|quorum| (quorum.epoch, quorum.log_end))
+}
+
 /// Returns the running nodes that can become ready, which excludes those that are cut off from the active controller.
-/// `voters` are all controllers of the cluster.
+/// `controllers` are all controllers of the cluster, which are the voters unless the quorum is dynamic.
 ///
 /// # Errors
 /// Fails with the reason if no controller can be elected.
-pub fn with_quorum(mut running: Vec<Seen>, voters: &[i32]) -> Result<Vec<Seen>, String> {
-    let alive: Vec<&Seen> = running.iter().filter(|seen| voters.contains(&seen.id)).collect();
-    let is_majority = |count: usize| count * 2 > voters.len();
+pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Seen>, String> {
+    let dynamic = newest_quorum(&running).filter(|quorum| is_dynamic(quorum));
+    // Nodes that are still starting may know other voters.
+    if running.iter().any(|seen| seen.status.is_none()) && controller(&running).is_none() {
+        return Ok(running);
+    }
+    let is_voter =
+        |seen: &&Seen| dynamic.map_or(controllers.contains(&seen.id), |quorum| seen.votes_in(quorum));
+    let alive: Vec<&Seen> = running.iter().filter(is_voter).collect();
+    let voters = dynamic.map_or(controllers.len(), |quorum| quorum.voters.len());
+    let is_majority = |count: usize| count * 2 > voters;
     if !is_majority(alive.len()) {
         return Err(format!(
-            "the quorum has no majority with {} of {} controllers running",
-            alive.len(),
-            voters.len()
+            "the quorum has no majority with {} of {voters} controllers running",
+            alive.len()
         ));
     }
     let reached = |from: &Seen| alive.iter().filter(|to| !from.cut_off.contains(&to.id)).count();
@@ -220,6 +254,23 @@ mod tests {
         assert_eq!(ids(vec![cut(1, &[3]), cut(2, &[3]), cut(3, &[1, 2])]), Ok(vec![1, 2]));
         let isolated_controller = vec![cut(1, &[2, 3]), cut(2, &[1]), cut(3, &[1])];
         assert_eq!(ids(isolated_controller), Ok(vec![2, 3]));
+    }
+
+    #[test]
+    fn only_voters_with_their_own_directory_count_for_a_dynamic_majority() {
+        let directory = |number| DirectoryId(kr_wire::ids::Uuid::from_u128(number));
+        let dynamic = |id, own, voters: &[i32]| {
+            let mut seen = node(id);
+            let quorum = &mut seen.status.as_mut().expect("it answered").quorum;
+            (quorum.kraft_version, quorum.directory) = (1, directory(own));
+            quorum.voters = voters.iter().map(|id| (NodeId(*id), Some(directory(500)))).collect();
+            seen
+        };
+        let has_majority = |nodes: Vec<Seen>| with_quorum(nodes, &[1, 2, 3]).is_ok();
+        assert!(has_majority(vec![dynamic(1, 500, &[1])]));
+        assert!(has_majority(vec![dynamic(1, 500, &[1, 2, 3]), dynamic(2, 500, &[1, 2, 3])]));
+        assert!(!has_majority(vec![dynamic(1, 500, &[1, 2, 3]), dynamic(2, 600, &[1, 2, 3])]));
+        assert!(!has_majority(vec![dynamic(1, 500, &[1, 2]), dynamic(3, 500, &[1, 2])]));
     }
 
     #[test]

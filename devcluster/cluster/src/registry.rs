@@ -18,7 +18,7 @@ use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::listen::addresses;
 use crate::logs;
-use crate::plan::{NodePlan, PortRule};
+use crate::plan::PortRule;
 use crate::ports::PortError;
 use crate::reservation::take;
 use crate::state_file::State;
@@ -31,12 +31,12 @@ const CLIENT_FILE: &str = "java.properties";
 /// Listens on the port of the registry, if the cluster has one. A port that is still 0 is chosen and put into the state.
 pub(crate) fn listen(
     state: &mut State,
-    nodes: &[NodePlan],
+    has_free_ports: bool,
     others: &BTreeMap<u16, String>,
 ) -> Result<Option<Vec<TcpListener>>, UpError> {
     let rule = match state.registry_port {
         None => return Ok(None),
-        Some(0) if nodes.iter().any(|node| node.broker_port == Some(PortRule::Any)) => PortRule::Any,
+        Some(0) if has_free_ports => PortRule::Any,
         Some(0) => PortRule::From(PORT),
         Some(port) if state.ports().filter(|other| *other == port).count() > 1 => {
             return Err(UpError::RegistryPort(PortError::Taken {

@@ -6,10 +6,12 @@ use std::net::IpAddr;
 
 use kr_client::options::secret::is_secret_name;
 use kr_node::Roles;
+use kr_text::count::counted;
 
 use crate::listen::is_localhost;
+use crate::node_ids::listed;
 use crate::secure_mode::describe_mode;
-use crate::spec::{Layout, RegistryChoice, Spec};
+use crate::spec::{KRAFT_VERSION, Layout, RegistryChoice, Spec};
 use crate::state_file::State;
 use crate::status::profile_name;
 
@@ -68,15 +70,8 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         let has = format!(" with profile {}", profile_name(state.profile));
         return refuse(format!("--profile {}", profile_name(profile)), has);
     }
-    for (name, value) in &spec.properties {
-        let has = state.properties.get(name);
-        if has != Some(value) {
-            if is_secret_name(name) {
-                return refuse(format!("--set {name}"), " with another value".to_owned());
-            }
-            let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" with {name}={has}"));
-            return refuse(format!("--set {name}={value}"), has);
-        }
+    if let Some((option, has)) = differing_first_option(spec, state).or_else(|| other_property(spec, state)) {
+        return refuse(option, has);
     }
     if let Some(choice) =
         spec.registry.filter(|choice| choice.port(state.registry_port) != state.registry_port)
@@ -107,6 +102,49 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
     }
 }
 
+/// Returns the first option for ids or feature levels that does not match a cluster, and the current value. These options
+/// apply only when it is created.
+pub(crate) fn differing_first_option(spec: &Spec, state: &State) -> Option<(String, String)> {
+    let brokers = listed(state.brokers().map(|node| node.id));
+    let controllers = listed(state.controllers().map(|node| node.id));
+    for (option, wanted, what, has) in [
+        ("--node-ids", &spec.node_ids, "brokers", brokers),
+        ("--controller-ids", &spec.controller_ids, "controllers", controllers),
+    ] {
+        let wanted = listed(wanted.iter().copied());
+        if !wanted.is_empty() && wanted != has {
+            return Some((format!("{option} {wanted}"), format!(" with the {what} {has}")));
+        }
+    }
+    spec.feature_levels.iter().find_map(|(name, level)| {
+        let has = match name.as_str() {
+            KRAFT_VERSION => Some(i16::from(state.has_dynamic_quorum)),
+            _ => state.feature_levels.get(name).copied(),
+        };
+        let first = has.map_or_else(|| "the default".to_owned(), |has| format!("level {has}"));
+        (has != Some(*level))
+            .then(|| (format!("--feature {name}={level}"), format!(" and began with {first}")))
+    })
+}
+
+/// Returns the first property that does not match, and the current value.
+fn other_property(spec: &Spec, state: &State) -> Option<(String, String)> {
+    let of_all =
+        spec.properties.iter().map(|(name, value)| (String::new(), name, value, state.properties.get(name)));
+    let of_nodes = spec.node_properties.iter().flat_map(|(id, properties)| {
+        let own = state.node_properties.get(id);
+        properties
+            .iter()
+            .map(move |(name, value)| (format!("{id}:"), name, value, own.and_then(|own| own.get(name))))
+    });
+    let (node, name, value, has) = of_all.chain(of_nodes).find(|(_, _, value, has)| *has != Some(*value))?;
+    if is_secret_name(name) {
+        return Some((format!("--set {node}{name}"), " with another value".to_owned()));
+    }
+    let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" with {name}={has}"));
+    Some((format!("--set {node}{name}={value}"), has))
+}
+
 /// Returns the first option for security that does not match, and the current value.
 fn other_security(spec: &Spec, state: &State) -> Option<(String, String)> {
     if let Some(mode) = spec.secure.filter(|_| spec.secure != state.secure) {
@@ -117,10 +155,6 @@ fn other_security(spec: &Spec, state: &State) -> Option<(String, String)> {
         return Some((format!("--wrong-certificate {}", defect.name()), " without it".to_owned()));
     }
     (spec.learn_acls && !state.learns_acls).then(|| ("--learn-acls".to_owned(), " without it".to_owned()))
-}
-
-fn counted(count: usize, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]
@@ -187,6 +221,12 @@ mod tests {
             (Spec { layout: Some(Layout::Separate), ..spec() }, "--roles separate"),
             (Spec { registry: Some(RegistryChoice::On), ..spec() }, "--schema-registry"),
             (Spec { port: Some(7000), ..spec() }, "--port 7000"),
+            (Spec { controller_ids: vec![1], ..spec() }, "--controller-ids 1"),
+            (
+                Spec { feature_levels: [(KRAFT_VERSION.to_owned(), 1)].into(), ..spec() },
+                "--feature kraft.version=1",
+            ),
+            (Spec { node_properties: [(2, properties("4"))].into(), ..spec() }, "--set 2:num.partitions=4"),
             (Spec { racks: vec!["a".to_owned()], ..spec() }, "--racks a"),
             (Spec { profile: Some(Profile::Real), ..spec() }, "--profile real"),
             (Spec { properties: properties("5"), ..spec() }, "--set num.partitions=5"),

@@ -16,6 +16,11 @@ use crate::secure_mode::{CertificateDefect, SecureMode};
 /// Maximum number of nodes. They share a process, and the ids of separate controllers start above this number.
 pub const MAX_NODES: u32 = 100;
 
+/// Feature whose level 1 makes the quorum dynamic (KIP-853).
+pub const KRAFT_VERSION: &str = "kraft.version";
+/// Feature that determines the available metadata records.
+pub const METADATA_VERSION: &str = "metadata.version";
+
 /// Distribution of the controller and broker roles over nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Layout {
@@ -57,6 +62,10 @@ pub struct Spec {
     pub nodes: Option<u32>,
     /// Number of controllers.
     pub controllers: Option<u32>,
+    /// Ids of the brokers, in ascending order. If empty, they start at 1.
+    pub node_ids: Vec<i32>,
+    /// Ids of the controllers, in ascending order. A broker's id makes that node combined. If empty, the layout decides.
+    pub controller_ids: Vec<i32>,
     /// Combined or separate roles.
     pub layout: Option<Layout>,
     /// Number of log directories of each broker.
@@ -74,6 +83,11 @@ pub struct Spec {
     pub profile: Option<Profile>,
     /// Kafka properties of every node.
     pub properties: BTreeMap<String, String>,
+    /// Kafka properties of single nodes, by node id. They override those of every node.
+    pub node_properties: BTreeMap<i32, BTreeMap<String, String>>,
+    /// Feature levels of a new cluster, including `metadata.version`. Level 1 of [`KRAFT_VERSION`] gives it a dynamic
+    /// quorum.
+    pub feature_levels: BTreeMap<String, i16>,
     /// Way in which clients log in.
     pub secure: Option<SecureMode>,
     /// Deliberate defect of the brokers' certificate. Applies to this run only.

@@ -19,12 +19,12 @@ use crate::secure_properties::planned_properties;
 /// Name of the file.
 pub const FILE_NAME: &str = "cluster.json";
 
-const VERSION: u32 = 1;
+/// Newest format. It is written only for a cluster that a program with format 1 would run wrongly.
+const VERSION: u32 = 2;
 
 /// Identity, settings and nodes of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
-    version: u32,
     /// Name of the cluster.
     pub name: String,
     /// `cluster.id` of its nodes.
@@ -32,7 +32,7 @@ pub struct State {
     /// True if the id is that of another cluster, of which this one is a copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_copy: bool,
-    /// True if the data comes from a cluster whose settings are unknown. Retention is then paused.
+    /// True if the data comes from an import or a snapshot, and so can be old. Retention is then paused.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_imported: bool,
     /// True if the data is deleted when the cluster ends.
@@ -42,6 +42,19 @@ pub struct State {
     pub profile: Profile,
     /// Kafka properties of every node, as set by the user.
     pub properties: BTreeMap<String, String>,
+    /// Kafka properties of single nodes, by node id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub node_properties: BTreeMap<i32, BTreeMap<String, String>>,
+    /// Feature levels that the user chose when the cluster was created, except `kraft.version`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub feature_levels: BTreeMap<String, i16>,
+    /// True if the metadata log names the voters. After an upgrade of `kraft.version`, it becomes true with the first
+    /// change of a node.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_dynamic_quorum: bool,
+    /// Id of the cluster that created the certificate authority, if this one has it from a snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authority_of: Option<String>,
     /// Nodes, ordered by id.
     pub nodes: Vec<NodeState>,
     /// Number of log directories of each broker.
@@ -55,6 +68,9 @@ pub struct State {
     /// Address for clients that do not connect through 127.0.0.1 or ::1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advertise: Option<AdvertisedAddress>,
+    /// Advertised port of each broker, once brokers were added or removed in this run. Their positions have then changed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) advertised_ports: BTreeMap<i32, u16>,
     /// Mode of `--secure`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure: Option<SecureMode>,
@@ -140,7 +156,6 @@ impl State {
     /// Creates a state without nodes.
     pub fn new(name: String, cluster_id: String, profile: Profile, ephemeral: bool) -> Self {
         Self {
-            version: VERSION,
             name,
             cluster_id,
             is_copy: false,
@@ -148,11 +163,16 @@ impl State {
             ephemeral,
             profile,
             properties: BTreeMap::new(),
+            node_properties: BTreeMap::new(),
+            feature_levels: BTreeMap::new(),
+            has_dynamic_quorum: false,
+            authority_of: None,
             nodes: Vec::new(),
             log_dirs: 1,
             pid: None,
             listen: None,
             advertise: None,
+            advertised_ports: BTreeMap::new(),
             secure: None,
             wrong_certificate: None,
             token_port: None,
@@ -181,7 +201,16 @@ impl State {
 
     /// Replaces the state file in a cluster's directory atomically. It is private, because properties can be secrets.
     pub fn write(&self, dir: &Path) -> io::Result<()> {
-        let mut text = serde_json::to_vec_pretty(self).map_err(io::Error::other)?;
+        #[derive(Serialize)]
+        struct Versioned<'a> {
+            version: u32,
+            #[serde(flatten)]
+            state: &'a State,
+        }
+        let is_format_1 =
+            !self.has_dynamic_quorum && self.node_properties.is_empty() && self.authority_of.is_none();
+        let versioned = Versioned { version: if is_format_1 { 1 } else { VERSION }, state: self };
+        let mut text = serde_json::to_vec_pretty(&versioned).map_err(io::Error::other)?;
         text.push(b'\n');
         // Not synced, because a sync would take half of the start-up time. If a power failure damages the file, `up`
         // explains the error.
@@ -193,7 +222,18 @@ impl State {
         Self { wrong_certificate: None, learns_acls: false, ..self.clone() }
     }
 
-    fn brokers(&self) -> impl Iterator<Item = &NodeState> {
+    /// Returns the node with this id.
+    pub fn node(&self, id: i32) -> Option<&NodeState> {
+        self.nodes.iter().find(|node| node.id == id)
+    }
+
+    /// Returns the nodes with the role controller. In a dynamic quorum, some may be observers.
+    pub fn controllers(&self) -> impl Iterator<Item = &NodeState> {
+        self.nodes.iter().filter(|node| node.roles.is_controller())
+    }
+
+    /// Returns the nodes with the role broker.
+    pub fn brokers(&self) -> impl Iterator<Item = &NodeState> {
         self.nodes.iter().filter(|node| node.roles.is_broker())
     }
 
@@ -209,7 +249,36 @@ impl State {
         let advertise = self.advertise.as_ref()?;
         let (index, broker) = (0_u16..).zip(self.brokers()).find(|(_, broker)| broker.id == node)?;
         let port = advertise.port.map_or(broker.broker_port, |first| first.saturating_add(index));
-        Some((advertise.host.clone(), port))
+        Some((advertise.host.clone(), self.advertised_ports.get(&node).copied().unwrap_or(port)))
+    }
+
+    /// Returns the state with one more node. A broker advertises the first port that no other broker does.
+    pub(crate) fn with_node(&self, node: NodeState) -> Self {
+        let mut state = self.with_fixed_advertised_ports();
+        let first = self.advertise.as_ref().and_then(|advertise| advertise.port);
+        let is_free = |port: &u16| state.advertised_ports.values().all(|used| used != port);
+        let port =
+            first.filter(|_| node.roles.is_broker()).and_then(|first| (first..=u16::MAX).find(is_free));
+        state.advertised_ports.extend(port.map(|port| (node.id, port)));
+        state.nodes.push(node);
+        state.nodes.sort_by_key(|node| node.id);
+        state
+    }
+
+    /// Returns the state without a node and its properties.
+    pub(crate) fn without_node(&self, id: i32) -> Self {
+        let mut state = self.with_fixed_advertised_ports();
+        state.nodes.retain(|node| node.id != id);
+        state.node_properties.remove(&id);
+        state.advertised_ports.remove(&id);
+        state
+    }
+
+    fn with_fixed_advertised_ports(&self) -> Self {
+        let has_ports = self.advertise.as_ref().is_some_and(|advertise| advertise.port.is_some());
+        let port =
+            |broker: &NodeState| Some((broker.id, self.advertised(broker.id).filter(|_| has_ports)?.1));
+        Self { advertised_ports: self.brokers().filter_map(port).collect(), ..self.clone() }
     }
 
     /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there
@@ -320,6 +389,32 @@ mod tests {
         assert_eq!(State::read(dir.path()).expect("readable"), None);
         state().write(dir.path()).expect("written");
         assert_eq!(State::read(dir.path()).expect("readable"), Some(state()));
+    }
+
+    #[test]
+    fn newest_format_is_written_only_if_an_older_program_would_run_the_cluster_wrongly() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let version = |state: State| {
+            state.write(dir.path()).expect("written");
+            assert_eq!(State::read(dir.path()).expect("readable"), Some(state));
+            let text = fs::read(dir.path().join(FILE_NAME)).expect("readable");
+            serde_json::from_slice::<serde_json::Value>(&text).expect("JSON")["version"].clone()
+        };
+        assert_eq!(version(state()), 1);
+        assert_eq!(version(State { has_dynamic_quorum: true, ..state() }), 2);
+        let node_properties = [(2, [("num.partitions".to_owned(), "4".to_owned())].into())].into();
+        assert_eq!(version(State { node_properties, ..state() }), 2);
+    }
+
+    #[test]
+    fn brokers_keep_their_advertised_ports_when_others_come_and_go() {
+        let (listen, advertise) = (Some([0, 0, 0, 0].into()), "box:500".parse().ok());
+        let state = State { listen, advertise, ..state() };
+        let added = NodeState { id: 0, ..state.nodes[1].clone() };
+        let grown = state.with_node(added.clone());
+        assert_eq!(grown.advertised_servers().as_deref(), Some("box:502,box:500,box:501"));
+        let replaced = state.without_node(1).with_node(NodeState { id: 7, ..added });
+        assert_eq!(replaced.advertised_servers().as_deref(), Some("box:501,box:500"));
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Starts a cluster: reads the existing state, plans, reserves ports, writes the new state and starts the nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -17,10 +17,10 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::control::{self, Remote};
 use crate::dispatcher::{COMMANDS, Dispatcher};
 use crate::error::UpError;
-use crate::host::{Site, random_id, random_secret};
+use crate::host::{Host, Site, random_id, random_secret};
 use crate::listen::addresses;
 use crate::open_files;
-use crate::plan::{self, NodePlan, Plan, PortRule};
+use crate::plan::{self, NodePlan, PortRule};
 use crate::plan_error::PlanError;
 use crate::ports::PortError;
 use crate::properties;
@@ -56,8 +56,11 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     let started = Instant::now();
     plan::check(spec)?;
     if spec.fresh {
-        // The properties are complete, so a mistake is found before the data is deleted.
+        // The options are complete, so a mistake is found before the data is deleted.
         let listeners = plan::listeners(spec, None)?;
+        if spec.metadata.is_none() {
+            plan::plan(spec, None, None, &BTreeSet::new(), String::new())?;
+        }
         if spec.secure.is_none() {
             check_stores(&listeners)?;
         }
@@ -92,7 +95,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
 }
 
 /// Loads the key stores of the listeners.
-fn check_stores(listeners: &Listeners) -> Result<(), PlanError> {
+pub(crate) fn check_stores(listeners: &Listeners) -> Result<(), PlanError> {
     kr_server::check_tls(listeners).map_err(|reason| PlanError::PropertyValue { reason })
 }
 
@@ -130,7 +133,14 @@ async fn plan_and_start(
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
-    start(cluster_dir.clone(), lock, (plan, seed), &others, started).await
+    open_files::raise(plan.nodes.len())?;
+    for planned in &plan.nodes {
+        check_identity(cluster_dir, &plan.state, planned, &RealDisk::default())?;
+    }
+    let hosts = reserve_ports_with_retry(&plan, &others).await?;
+    let has_free_ports = plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
+    let reserved = Reserved { state: plan.state, hosts, seed, is_new: observed.is_none(), has_free_ports };
+    start(cluster_dir.clone(), lock, reserved, &others, started).await
 }
 
 /// Creates the directory and takes its lock. Returns `None` if another process holds the lock and responds.
@@ -188,22 +198,29 @@ fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>
     Ok(state)
 }
 
-async fn start(
+/// Cluster whose nodes have their ports.
+pub(crate) struct Reserved {
+    pub(crate) state: State,
+    pub(crate) hosts: Vec<Host>,
+    pub(crate) seed: Option<Arc<Seed>>,
+    /// True if no node has a directory yet.
+    pub(crate) is_new: bool,
+    /// True if the brokers got any free ports instead of the usual ones.
+    pub(crate) has_free_ports: bool,
+}
+
+/// Writes the state of a cluster, and starts its nodes and its tasks.
+pub(crate) async fn start(
     cluster_dir: ClusterDir,
     lock: ClusterLock,
-    (plan, seed): (Plan, Option<Arc<Seed>>),
+    Reserved { mut state, hosts, seed, is_new, has_free_ports }: Reserved,
     others: &BTreeMap<u16, String>,
     started: Instant,
 ) -> Result<Cluster, UpError> {
-    let shares = open_files::raise(plan.nodes.len())?;
+    let shares = open_files::raise(hosts.len())?;
     let disk = RealDisk::new(shares.data_files);
-    for planned in &plan.nodes {
-        check_identity(&cluster_dir, &plan.state, planned, &disk)?;
-    }
-    let hosts = reserve_ports_with_retry(&plan, others).await?;
-    let mut state = plan.state;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
-    let registry_sockets = registry::listen(&mut state, &plan.nodes, others)?;
+    let registry_sockets = registry::listen(&mut state, has_free_ports, others)?;
     let (ended, _) = watch::channel(None);
     if state.secure == Some(SecureMode::Oauth) {
         state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
@@ -219,6 +236,7 @@ async fn start(
     let (commands, inbox) = mpsc::channel(COMMANDS);
     let (notices, _) = broadcast::channel(NOTICES);
     let fault_rules = kr_node::FaultRules::default();
+    let replication = properties::replication_defaults(&state);
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),
@@ -229,7 +247,11 @@ async fn start(
         node_secret: random_secret(),
         fault_rules: fault_rules.clone(),
         settings,
+        replication: replication.clone(),
     };
+    if is_new && state.has_dynamic_quorum {
+        site.format_with_voters()?;
+    }
     let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
     let state = watch::Sender::new(Arc::new(state));
     let start_registry =
@@ -250,6 +272,8 @@ async fn start(
         fault_rules,
         lock,
         ended,
+        replication,
+        reshaping: tokio::sync::Mutex::default(),
     });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));

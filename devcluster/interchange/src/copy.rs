@@ -1,10 +1,11 @@
-//! Copies log directories without their metadata log. All new files are private, because logs contain credentials.
+//! Copies log directories, usually without their metadata log. All new files are private, because logs contain credentials.
 //!
 //! Links are followed, so that no file of a copy leads to the original.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -17,6 +18,9 @@ use crate::error::InterchangeError;
 
 /// Number of bytes between two checks for an interruption.
 const CHUNK_BYTES: u64 = 16 << 20;
+
+/// Maximum number of log directories that are copied at the same time.
+const PARALLEL_COPIES: usize = 8;
 
 /// Files of a log directory that belong to all its partitions.
 const SHARED_FILES: [&str; 6] = [
@@ -70,15 +74,32 @@ impl LogDir {
         for (name, metadata) in entries(path)? {
             let partition = layout::parse_partition_dir(&name).filter(|_| name != layout::METADATA_DIR);
             if metadata.is_dir() && partition.is_some_and(|partition| partition.state != DirState::Deleted) {
-                let files =
-                    entries(&path.join(&name))?.into_iter().filter(|(_, metadata)| metadata.is_file());
-                dir.files.extend(files.map(|(file, metadata)| (Path::new(&name).join(file), metadata.len())));
-                dir.partitions.push(name);
+                dir.add_partition(name)?;
             } else if metadata.is_file() && SHARED_FILES.contains(&name.as_str()) {
                 dir.files.push((name.into(), metadata.len()));
             }
         }
         Ok(dir)
+    }
+
+    /// Adds the metadata log, if the directory has one.
+    pub(crate) fn with_metadata_log(mut self) -> Result<Self, InterchangeError> {
+        if self.path.join(layout::METADATA_DIR).is_dir() {
+            self.add_partition(layout::METADATA_DIR.to_owned())?;
+        }
+        Ok(self)
+    }
+
+    fn add_partition(&mut self, name: String) -> Result<(), InterchangeError> {
+        let files = entries(&self.path.join(&name))?.into_iter().filter(|(_, metadata)| metadata.is_file());
+        self.files.extend(files.map(|(file, metadata)| (Path::new(&name).join(file), metadata.len())));
+        self.partitions.push(name);
+        Ok(())
+    }
+
+    /// Returns the size of all files in bytes.
+    pub(crate) fn size(&self) -> u64 {
+        self.files.iter().map(|(_, size)| size).sum()
     }
 
     fn copy(&self, target: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
@@ -101,9 +122,14 @@ pub(crate) fn copy_log_dirs(
     pairs: &[(&LogDir, PathBuf)],
     transfer: &Transfer,
 ) -> Result<(), InterchangeError> {
-    let sizes = pairs.iter().flat_map(|(dir, _)| &dir.files).map(|(_, size)| size);
-    transfer.total.store(sizes.sum(), Ordering::Relaxed);
-    pairs.iter().try_for_each(|(dir, target)| dir.copy(target, transfer))
+    transfer.total.store(pairs.iter().map(|(dir, _)| dir.size()).sum(), Ordering::Relaxed);
+    pairs.chunks(PARALLEL_COPIES).try_for_each(|pairs| {
+        std::thread::scope(|scope| {
+            let copies: Vec<_> =
+                pairs.iter().map(|(dir, target)| scope.spawn(|| dir.copy(target, transfer))).collect();
+            copies.into_iter().try_for_each(|copy| copy.join().unwrap_or_else(|panic| resume_unwind(panic)))
+        })
+    })
 }
 
 /// Moves the recovery points of a crashed broker past the segments that its cleaner has written and flushed. Apache

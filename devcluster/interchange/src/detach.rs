@@ -3,23 +3,26 @@
 //! The changes are appended to the copy's log, and a snapshot follows them. Nodes start from this snapshot, so they
 //! never see the old addresses, while the earlier records stay readable. All nodes of a copy get the same files.
 
-use std::collections::BTreeSet;
-use std::fs::File;
-use std::io::{self, Read};
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
 
+use kr_devcluster::{NodeState, State};
+use kr_log::RealDisk;
 use kr_log::layout::{self, FileKind};
+use kr_log::meta_properties::MetaProperties;
 use kr_metadata::{Call, Controller, ControllerConfig, Image, ResourceType, snapshot};
 use kr_wire::batch::BatchBuilder;
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::control::control_batch;
+use kr_wire::ids::{DirectoryId, NodeId, Offset};
 use kr_wire::messages::BrokerHeartbeatRequest;
 use kr_wire::metadata_records::{
     ConfigRecord, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord,
 };
 
-use crate::copy::{create_dir, create_file, write_file};
+use crate::copy::{create_dir, random_directory_id, write_file};
 use crate::error::InterchangeError;
 use crate::metadata_log::MetadataLog;
+use crate::voters::CopiedVoters;
 
 /// Maximum number of records in an appended batch.
 const BATCH_RECORDS: usize = 1000;
@@ -45,22 +48,24 @@ pub(crate) fn machine_configs(image: &Image) -> impl Iterator<Item = (&str, &Str
 /// Metadata log with the changes for a copy.
 pub(crate) struct DetachedLog<'a> {
     log: &'a MetadataLog,
+    /// State of the copy.
+    state: &'a State,
     controller: Controller,
     appended: Vec<MetadataRecord>,
 }
 
 impl<'a> DetachedLog<'a> {
-    /// Removes all addresses and the configs of [`machine_configs`], and fences the brokers that are not `present`.
-    pub(crate) fn new(log: &'a MetadataLog, present: &BTreeSet<NodeId>) -> Self {
+    /// Removes all addresses and the configs of [`machine_configs`], and fences the brokers that the copy lacks.
+    pub(crate) fn new(log: &'a MetadataLog, state: &'a State) -> Self {
         let mut controller = Controller::new(ControllerConfig::default(), 0);
         controller.install(log.image.clone());
-        let mut detached = Self { log, controller, appended: Vec::new() };
+        let mut detached = Self { log, state, controller, appended: Vec::new() };
         // Aborts an open metadata transaction.
         let activated = detached.controller.activate(&[], detached.call());
         detached.append(activated.records);
         let image = detached.controller.image().clone();
         // Otherwise the present brokers would leave each ISR when they register, and only absent ones would remain.
-        for broker in image.brokers().filter(|broker| !present.contains(&broker.id)) {
+        for broker in image.brokers().filter(|broker| state.brokers().all(|own| own.id != broker.id.0)) {
             let request = BrokerHeartbeatRequest::default()
                 .with_broker_id(broker.id.0.into())
                 .with_broker_epoch(broker.epoch.0)
@@ -103,24 +108,35 @@ impl<'a> DetachedLog<'a> {
         }
     }
 
-    /// Writes the metadata log into a log directory.
-    pub(crate) fn write(&self, log_dir: &Path) -> Result<(), InterchangeError> {
+    /// Writes the metadata log into the first log directory of every node, and gives these directories their identity.
+    pub(crate) fn write(&self, first_dir: impl Fn(&NodeState) -> PathBuf) -> Result<(), InterchangeError> {
+        let directory = |node: &NodeState| identify(self.state, node, &first_dir(node));
+        let voters =
+            self.log.has_dynamic_quorum.then(|| CopiedVoters::new(self.state, &self.log.voters, directory));
+        let voters = voters.transpose()?;
+        let mut dirs = Vec::new();
+        for node in &self.state.nodes {
+            directory(node)?;
+            dirs.push(first_dir(node).join(layout::METADATA_DIR));
+        }
+        dirs.iter().try_for_each(|dir| create_dir(dir))?;
+        let write = |name: &Path, content: &[u8]| {
+            dirs.iter().try_for_each(|dir| write_file(&dir.join(name), content))
+        };
+
         let MetadataLog { end, epoch, appended_ms, .. } = *self.log;
-        let dir = log_dir.join(layout::METADATA_DIR);
-        create_dir(&dir)?;
         let image = self.controller.image();
-        write_file(
-            &dir.join(layout::snapshot_file(self.end(), epoch)),
-            snapshot::of_image(image, epoch, appended_ms),
-        )?;
-        // The log of a dynamic quorum contains the addresses of the voters, and a new node would connect to them.
-        if self.log.has_dynamic_quorum || self.log.segments.is_empty() {
+        let control = voters.as_ref().map(CopiedVoters::records).unwrap_or_default();
+        let name = layout::snapshot_file(self.end() + control.len() as i64, epoch);
+        write(name.as_ref(), &snapshot::write_with(&image.records(), &control, epoch, appended_ms))?;
+        if self.log.segments.is_empty() {
             return Ok(());
         }
         for (path, size) in &self.log.segments {
-            let mut target = create_file(&dir.join(path.file_name().unwrap_or_default()))?;
-            let copied = File::open(path).and_then(|source| io::copy(&mut source.take(*size), &mut target));
-            copied.map_err(InterchangeError::at("copy", path))?;
+            let mut segment = fs::read(path).map_err(InterchangeError::at("read", path))?;
+            segment.truncate(*size as usize);
+            let segment = voters.as_ref().map(|voters| voters.readdress(&segment)).unwrap_or(segment);
+            write(path.file_name().unwrap_or_default().as_ref(), &segment)?;
         }
         let version = image.metadata_version().unwrap_or_default();
         let (mut segment, mut next) = (Vec::new(), end);
@@ -132,6 +148,27 @@ impl<'a> DetachedLog<'a> {
             next = batch.next_offset();
             segment.extend_from_slice(&batch.build());
         }
-        write_file(&dir.join(layout::offset_file(end, FileKind::Log)), segment)
+        if !control.is_empty() {
+            segment.extend_from_slice(&control_batch(next, epoch, appended_ms, &control));
+        }
+        write(layout::offset_file(end, FileKind::Log).as_ref(), &segment)
     }
+}
+
+/// Makes a log directory that of a node in this cluster, and returns its id. It is created if it does not exist.
+pub(crate) fn identify(state: &State, node: &NodeState, dir: &Path) -> Result<DirectoryId, InterchangeError> {
+    let disk = RealDisk::default();
+    create_dir(dir)?;
+    let found = MetaProperties::read(&disk, dir)?;
+    let id = found.as_ref().and_then(|meta| meta.directory_id).unwrap_or_else(random_directory_id);
+    let meta = MetaProperties {
+        version: found.as_ref().map_or(1, |meta| meta.version),
+        cluster_id: Some(state.cluster_id.clone()),
+        node_id: Some(NodeId(node.id)),
+        directory_id: Some(id),
+    };
+    if found.as_ref() != Some(&meta) {
+        meta.write(&disk, dir)?;
+    }
+    Ok(id)
 }

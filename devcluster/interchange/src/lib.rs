@@ -1,7 +1,8 @@
 //! Moves a cluster between `kr dev` and Apache Kafka, which have the same files on disk.
 //!
 //! [`export`] writes a local cluster for Apache Kafka. [`Import`] creates a local cluster from Apache Kafka's log
-//! directories. Both only read their source. Neither starts a node nor opens a connection.
+//! directories. [`Snapshots`] keeps named copies of local clusters, and [`ForeignSettings`] reads the properties of
+//! a broker. All only read their source, and none opens a connection.
 
 mod copy;
 mod detach;
@@ -9,10 +10,15 @@ mod error;
 mod export;
 mod import;
 mod metadata_log;
+mod settings;
+mod snapshots;
 #[cfg(test)]
 mod tests;
+mod voters;
 
 pub use crate::copy::Transfer;
 pub use crate::error::InterchangeError;
 pub use crate::export::{ExportFormat, Exported, export};
 pub use crate::import::Import;
+pub use crate::settings::ForeignSettings;
+pub use crate::snapshots::{Snapshot, SnapshotDraft, SnapshotInfo, Snapshots};

@@ -169,7 +169,7 @@ impl MetadataLog {
                 self.has_dynamic_quorum = true;
                 self.voters = set.voters.iter().map(|voter| voter.voter_id).collect();
             }
-            ControlRecord::LeaderChange(change) => {
+            ControlRecord::LeaderChange(change) if !self.has_dynamic_quorum => {
                 self.voters = change.voters.iter().map(|voter| voter.voter_id).collect();
             }
             _ => {}

@@ -84,6 +84,11 @@ impl Properties {
         Ok(vec![Self::open(path)?])
     }
 
+    /// Converts `KAFKA_*` variables to settings, as the images of Kafka do.
+    pub fn of_variables(name: impl Into<String>, variables: Variables) -> Self {
+        Container::settings(name.into(), variables, false)
+    }
+
     /// Parses settings.
     pub fn parse(name: impl Into<String>, bytes: &[u8]) -> Self {
         let text: String = bytes.iter().map(|byte| char::from(*byte)).collect();

@@ -8,6 +8,7 @@ use kr_devcluster::{ClusterDir, RUN_VARIABLE, Remote, RemoteError, State, UpErro
 use super::selection::{cluster_of_context, clusters_at, selected_cluster};
 use crate::commands::prelude::*;
 use crate::config::{Config, ValueSource, forget_dev_context};
+use crate::signals::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
 pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -137,6 +138,11 @@ pub(super) async fn remove_leftovers(context: &Context) -> Result<(), CliError> 
         let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &name);
     }
     Ok(())
+}
+
+/// Registers the signal handlers, so that signals cause a clean shutdown.
+pub(super) fn take_signals() -> Result<Signals, CliError> {
+    Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))
 }
 
 pub(super) fn remote_error(error: RemoteError) -> CliError {

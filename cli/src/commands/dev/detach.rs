@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
-use super::clusters::{cluster_directory, remove_leftovers, up_error};
+use super::clusters::{cluster_directory, remove_leftovers, take_signals, up_error};
 use super::foreground::StatusLine;
-use super::launch::{Launch, serve, start, take_signals};
+use super::launch::{Launch, serve, start};
 use super::ready::ReadyCluster;
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind};

@@ -3,6 +3,7 @@
 //! The verbs talk to the process of a local cluster, not to brokers, so client properties have nothing to apply to.
 
 use super::DevCommand;
+use super::snapshot::SnapshotCommand;
 use crate::args::GlobalArgs;
 use crate::error::CliError;
 
@@ -34,11 +35,17 @@ pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result
         }
         (DevCommand::Import(_), Some(option)) => Err(refused(option, "name the new cluster with --name")),
         (DevCommand::List, Some(option)) => Err(refused(option, "`kr dev list` lists all local clusters")),
+        (DevCommand::Snapshot(SnapshotCommand::List | SnapshotCommand::Delete(_)), Some(option)) => {
+            Err(refused(option, "snapshots belong to no cluster"))
+        }
         (DevCommand::Down(args), Some(option)) if args.all => {
             Err(refused(option, "--all selects all local clusters"))
         }
         (
             DevCommand::List
+            | DevCommand::Snapshot(
+                SnapshotCommand::List | SnapshotCommand::Delete(_) | SnapshotCommand::Save(_),
+            )
             | DevCommand::Env(_)
             | DevCommand::Logs(_)
             | DevCommand::Acls(_)

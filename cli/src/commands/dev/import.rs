@@ -9,14 +9,11 @@ use kr_interchange::Import;
 use super::clusters::{NameArgs, remove_leftovers, root};
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property, warn_of_visible_secrets};
-use super::shape_args::{ProfileArg, ShapeArgs};
+use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_properties};
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
-
-/// Property that an imported cluster sets to a long time, so that it keeps old records.
-const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -83,14 +80,14 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     remove_leftovers(context).await?;
     let import = Import::check(&args.directories, &root(context)?, &spec, args.force).await;
     let import = import.map_err(interchange_error)?;
-    let pauses_retention = import.pauses_retention() && !spec.properties.contains_key(RETENTION_CHECK);
+    let state = import.state().clone();
     for warning in with_progress(context, |transfer| import.run(transfer)).await? {
         context.warn(&format!("warning: {warning}"));
     }
-    if pauses_retention {
-        context.note(&format!("retention is paused; to resume it, use --set {RETENTION_CHECK}=5m"));
+    if state.is_imported {
+        note_retention(&state, context);
     }
-    shape.note_unused_properties(context);
+    note_unused_properties(&shape.set, context);
     // The cluster has stored its port and its properties.
     let start = UpArgs {
         name: args.name,

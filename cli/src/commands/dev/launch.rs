@@ -3,20 +3,27 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{Cluster, Remote, SecurityDir, Spec, TopicSpec, Up, up};
+use kr_devcluster::{Cluster, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up};
+use kr_interchange::{InterchangeError, Snapshots};
 use serde::Deserialize;
 
-use super::clusters::{cluster_directory, remote_error, root, up_error};
+use super::clusters::{cluster_directory, name_option, remote_error, root, up_error};
 use super::foreground::{StatusLine, wait_until_stopped};
 use super::ready::ReadyCluster;
+use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::signals::Signals;
+
+/// Maximum time for the replicas of a cluster from a snapshot to get in sync before it counts as ready.
+const ISR_PATIENCE: Duration = Duration::from_secs(10);
 
 /// Request to run a cluster. The supervisor of a detached cluster receives it as JSON.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Launch {
     pub(super) spec: Spec,
+    /// Name of the snapshot that the cluster starts from.
+    pub(super) snapshot: Option<String>,
     /// Maximum time to wait until the cluster is ready.
     pub(super) ready_timeout: Duration,
 }
@@ -25,15 +32,42 @@ pub(super) struct Launch {
 pub(super) async fn start(
     launch: &Launch,
     signals: &mut Signals,
-    context: &Context,
+    context: &mut Context,
     began: Instant,
 ) -> Result<(ReadyCluster, Option<Cluster>), CliError> {
-    match up(&root(context)?, &launch.spec).await.map_err(up_error)? {
+    let started = match &launch.snapshot {
+        Some(snapshot) => Up::Started(start_from_snapshot(snapshot, &launch.spec, context).await?),
+        None => up(&root(context)?, &launch.spec).await.map_err(up_error)?,
+    };
+    match started {
         Up::Running(remote) => Ok((describe_running_cluster(&remote, launch, context, began).await?, None)),
         Up::Started(cluster) => {
             Ok((wait_for_new_cluster(&cluster, launch, signals, began).await?, Some(cluster)))
         }
     }
+}
+
+/// Starts a cluster on a copy of a snapshot.
+pub(super) async fn start_from_snapshot(
+    name: &str,
+    spec: &Spec,
+    context: &mut Context,
+) -> Result<Cluster, CliError> {
+    let root = root(context)?;
+    let snapshot = Snapshots::of(&root).open(name).map_err(interchange_error)?;
+    let adoption = snapshot.begin_restore(&root, spec).await.map_err(|error| match error {
+        InterchangeError::Cluster(UpError::Exists { name: cluster }) => {
+            let restore = format!("kr dev snapshot restore {name}{}", name_option(&cluster));
+            CliError::failed(format!(
+                "cluster \"{cluster}\" exists; only a new cluster can start from a snapshot"
+            ))
+            .hint(format!("choose another --name, or replace its data with `{restore}`"))
+        }
+        other => interchange_error(other),
+    })?;
+    let filled =
+        with_progress(context, move |transfer| snapshot.restore(&adoption, transfer).map(|()| adoption));
+    filled.await?.start().await.map_err(up_error)
 }
 
 /// Waits until the cluster is stopped. Removes the context of a cluster that is deleted then.
@@ -51,20 +85,19 @@ pub(super) async fn serve(
     Ok(exit)
 }
 
-/// Registers the signal handlers, so that signals cause a clean shutdown.
-pub(super) fn take_signals() -> Result<Signals, CliError> {
-    Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))
-}
-
 /// Waits until a new cluster and its topics are ready, or until the interruption.
 pub(super) async fn wait_until_ready(
     cluster: &Cluster,
     topics: &[TopicSpec],
+    is_from_snapshot: bool,
     ready_timeout: Duration,
     interruption: impl Future,
 ) -> Result<(), CliError> {
     let ready = async {
         cluster.ready(ready_timeout).await?;
+        if is_from_snapshot {
+            cluster.balance_leaders(ISR_PATIENCE.min(ready_timeout), ready_timeout).await?;
+        }
         cluster.create_topics(topics, ready_timeout).await
     };
     tokio::select! {
@@ -80,7 +113,14 @@ async fn wait_for_new_cluster(
     signals: &mut Signals,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
-    let outcome = wait_until_ready(cluster, &launch.spec.topics, launch.ready_timeout, signals.next()).await;
+    let outcome = wait_until_ready(
+        cluster,
+        &launch.spec.topics,
+        launch.snapshot.is_some(),
+        launch.ready_timeout,
+        signals.next(),
+    )
+    .await;
     if let Err(error) = outcome {
         cluster.crash().await;
         return Err(error);

@@ -13,11 +13,13 @@ mod down;
 mod env;
 mod export;
 mod foreground;
+mod foreign_settings;
 mod global_options;
 mod import;
 mod launch;
 mod list;
 mod logs;
+mod node;
 mod other_target;
 mod partition;
 mod process;
@@ -32,6 +34,7 @@ mod selection;
 mod selector_args;
 mod set_option;
 mod shape_args;
+mod snapshot;
 mod status;
 mod test_data;
 mod transfer;
@@ -74,6 +77,12 @@ pub enum DevCommand {
     Export(export::ExportArgs),
     /// Start a cluster on copies of Apache Kafka's log directories
     Import(import::ImportArgs),
+    /// Add and remove nodes of a running cluster, or replace their disks
+    #[command(subcommand)]
+    Node(node::NodeCommand),
+    /// Save the state of a cluster, and start clusters from it
+    #[command(subcommand)]
+    Snapshot(snapshot::SnapshotCommand),
     /// List local clusters
     List,
     /// Kill nodes without a clean shutdown
@@ -158,6 +167,8 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Renew(args) => renew::run(args, context).await,
         DevCommand::Export(args) => export::run(args, context).await,
         DevCommand::Import(args) => import::run(args, context).await,
+        DevCommand::Node(command) => node::run(command, context).await,
+        DevCommand::Snapshot(command) => Box::pin(snapshot::run(command, context)).await,
         DevCommand::List => list::run(context),
         DevCommand::Kill(args) => process::inject(Action::Kill, args, context).await,
         DevCommand::Stop(args) => process::inject(Action::Stop, args, context).await,

@@ -72,4 +72,4 @@ impl Item for ReadyCluster {
     }
 }
 
-published!(ReadyCluster, "dev up", "dev import");
+published!(ReadyCluster, "dev up", "dev import", "dev snapshot restore");

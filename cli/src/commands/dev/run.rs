@@ -9,7 +9,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use clap::Args;
-use kr_devcluster::{Cluster, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, up};
+use kr_devcluster::{Cluster, ClusterDir, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, up};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
@@ -17,9 +17,9 @@ use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
-use super::launch::wait_until_ready;
+use super::launch::{start_from_snapshot, wait_until_ready};
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
-use super::set_option::{self, warn_of_visible_secrets};
+use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
@@ -33,6 +33,7 @@ const NOT_FOUND: Exit = Exit(127);
 
 /// Arguments of `kr dev run`.
 #[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("users").args(["secure", "snapshot"]).multiple(true))]
 pub struct RunArgs {
     #[command(flatten)]
     shape: ShapeArgs,
@@ -40,7 +41,7 @@ pub struct RunArgs {
     files: FileArgs,
 
     /// Give the command the credentials of this user [default: admin]
-    #[arg(long, value_name = "NAME", requires = "secure")]
+    #[arg(long, value_name = "NAME", requires = "users")]
     user: Option<String>,
 
     /// Command with its arguments
@@ -52,12 +53,12 @@ pub struct RunArgs {
 pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
     refuse_option(&args.command)?;
     warn_of_visible_secrets(&args.shape.set, context);
-    set_option::resolve(&mut args.shape.set, context)?;
-    let files = args.files.read(true, context)?;
+    args.shape.resolve(context)?;
+    let files = args.files.read(args.shape.snapshot.is_none(), context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;
-    args.shape.note_unused_properties(context);
+    args.shape.note_settings(&cluster.state(), context);
     warn_of_access(&cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
     let exit = with_cluster(&cluster, &args, files, &mut signals, context).await;
@@ -84,12 +85,19 @@ fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
 /// Starts a cluster for this process under an unused name. The process id alone is not unique, because containers with
 /// a shared data directory may have the same ids. The caller ends it with [`Cluster::crash`]; if the process is killed
 /// before, the next one deletes the data.
-pub async fn start_temporary(shape: &ShapeArgs, context: &Context) -> Result<Cluster, CliError> {
+pub async fn start_temporary(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
     remove_leftovers(context).await?;
     let root = root(context)?;
     let mut name = format!("{RUN_PREFIX}{}", std::process::id());
     loop {
         let spec = Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) };
+        if let Some(snapshot) = &shape.snapshot {
+            if !ClusterDir::of(&root, &name).dir().exists() {
+                return start_from_snapshot(snapshot, &spec, context).await;
+            }
+            name.push_str("-2");
+            continue;
+        }
         match up(&root, &spec).await {
             Ok(Up::Started(cluster)) => return Ok(cluster),
             Ok(Up::Running(_)) | Err(UpError::Running(_)) => name.push_str("-2"),
@@ -106,7 +114,14 @@ async fn with_cluster(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
-    wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
+    wait_until_ready(
+        cluster,
+        &topics,
+        args.shape.snapshot.is_some(),
+        ready_timeout(None, context),
+        signals.next(),
+    )
+    .await?;
     if let Some(files) = files {
         files.apply_until(signals.next(), cluster.cluster_dir(), &cluster.state(), context).await?;
     }

@@ -1,10 +1,10 @@
 //! `--set` of `kr dev up` and `kr dev run`: properties of the nodes, whose values may refer to secrets and files.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::str::FromStr;
 
 use kr_client::options::secret::is_secret_name;
-use serde::{Deserialize, Serialize};
 
 use crate::commands::config::value::in_kafkas_unit;
 use crate::config::paths::PathBase;
@@ -15,8 +15,10 @@ use crate::error::CliError;
 const JAAS: &str = "sasl.jaas.config";
 
 /// Value of `--set`: a property with its value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Property {
+    /// Id of the only node that gets it.
+    pub(super) node: Option<i32>,
     pub(super) key: String,
     pub(super) value: String,
 }
@@ -25,13 +27,25 @@ impl FromStr for Property {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        match text.split_once('=') {
-            Some((key, value)) if !key.trim().is_empty() => {
-                Ok(Self { key: key.trim().to_owned(), value: in_kafkas_unit(key.trim(), value.trim()) })
-            }
-            _ => Err(format!("`{text}` is not KEY=VALUE")),
+        let (key, value) = text.split_once('=').unwrap_or_default();
+        let (node, key) = match key.split_once(':') {
+            Some((node, key)) => (
+                Some(node.trim().parse().map_err(|_| format!("`{node}` is not the id of a node"))?),
+                key.trim(),
+            ),
+            None => (None, key.trim()),
+        };
+        if key.is_empty() {
+            return Err(format!("`{text}` is not KEY=VALUE"));
         }
+        Ok(Self { node, key: key.to_owned(), value: in_kafkas_unit(key, value.trim()) })
     }
+}
+
+/// Returns the properties of one node, or those of all nodes. The last value of a key applies.
+pub(super) fn of_node(properties: &[Property], node: Option<i32>) -> BTreeMap<String, String> {
+    let own = properties.iter().filter(|set| set.node == node);
+    own.map(|set| (set.key.clone(), set.value.clone())).collect()
 }
 
 /// Replaces references to secrets, such as `env:NAME`. Makes the paths of stores absolute, because a later start may
@@ -42,7 +56,7 @@ pub(super) fn resolve(properties: &mut [Property], context: &mut Context) -> Res
     let absolute = |path: &str| {
         PathBase { environment, beside: None }.locate_beside(Path::new(path)).display().to_string()
     };
-    for Property { key, value } in properties {
+    for Property { key, value, .. } in properties {
         *value = secrets.resolve(key, value, None)?;
         if key != JAAS && key.ends_with(JAAS) {
             // The options of an entry for one listener may refer to secrets too.

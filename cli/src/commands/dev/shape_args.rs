@@ -1,13 +1,22 @@
 //! Options that `kr dev up` and `kr dev run` share: the nodes, addresses and settings of a cluster.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use kr_devcluster::{AdvertisedAddress, Layout, Profile, Spec, TopicSpec, without_effect};
+use kr_devcluster::{
+    AdvertisedAddress, KRAFT_VERSION, Layout, METADATA_VERSION, Profile, Spec, State, TopicSpec,
+    parse_feature_level, too_few_brokers, without_effect,
+};
 
+use super::foreign_settings::ForeignSettingsArgs;
 use super::registry_args::RegistryArgs;
 use super::security_args::SecurityArgs;
-use super::set_option::Property;
+use super::set_option::{self, Property};
+use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
+
+/// Property that a cluster from an import or a snapshot sets to a long time, so that it keeps old records.
+const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
 
 /// Nodes, addresses and settings of a cluster.
 #[derive(Clone, Debug, Default, Args)]
@@ -23,6 +32,31 @@ pub struct ShapeArgs {
     /// Run controllers in the broker nodes, or in nodes of their own [default: combined]
     #[arg(long, value_enum, value_name = "LAYOUT")]
     pub roles: Option<RolesArg>,
+
+    /// Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    #[arg(long, value_name = "IDS")]
+    pub node_ids: Option<BrokerSet>,
+
+    /// Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    #[arg(long, value_name = "IDS")]
+    pub controller_ids: Option<BrokerSet>,
+
+    /// Kind of metadata quorum of a new cluster [default: static]
+    #[arg(long, value_enum, value_name = "KIND")]
+    pub quorum: Option<QuorumArg>,
+
+    /// Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default:
+    /// the latest]
+    #[arg(long, value_name = "VERSION", value_parser = |text: &str| parse_feature_level(METADATA_VERSION, text))]
+    pub metadata_version: Option<i16>,
+
+    /// Level of a feature in a new cluster, such as group.version=0; may be repeated
+    #[arg(long = "feature", value_name = "NAME=LEVEL", value_parser = feature_level)]
+    pub features: Vec<(String, i16)>,
+
+    /// Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    #[arg(long, value_name = "SNAPSHOT")]
+    pub snapshot: Option<String>,
 
     /// Number of log directories of each broker [default: 1]
     #[arg(long, value_name = "COUNT")]
@@ -46,10 +80,13 @@ pub struct ShapeArgs {
     #[arg(long, value_enum, value_name = "PROFILE")]
     pub profile: Option<ProfileArg>,
 
-    /// Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or
+    /// Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or
     /// file:PATH; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<Property>,
+
+    #[command(flatten)]
+    pub foreign: ForeignSettingsArgs,
 
     /// Create this topic if it does not exist; may be repeated
     #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]")]
@@ -70,6 +107,15 @@ pub enum RolesArg {
     Separate,
 }
 
+/// `--quorum`
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum QuorumArg {
+    /// The controllers are the voters (kraft.version 0)
+    Static,
+    /// Voters can be added and removed (kraft.version 1)
+    Dynamic,
+}
+
 /// `--profile`
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileArg {
@@ -79,9 +125,48 @@ pub enum ProfileArg {
     Real,
 }
 
+fn feature_level(text: &str) -> Result<(String, i16), String> {
+    let (name, level) = text.split_once('=').ok_or_else(|| format!("`{text}` is not NAME=LEVEL"))?;
+    Ok((name.trim().to_owned(), parse_feature_level(name.trim(), level.trim())?))
+}
+
+fn sorted_ids(set: Option<&BrokerSet>) -> Vec<i32> {
+    let ids: BTreeSet<i32> = BrokerSet::ids(set.cloned().as_slice()).iter().map(|id| id.0).collect();
+    ids.into_iter().collect()
+}
+
+/// Says if a cluster with old data deletes it.
+pub(super) fn note_retention(state: &State, context: &mut Context) {
+    context.note(&match state.properties.contains_key(RETENTION_CHECK) {
+        true => format!("retention applies to the old records, because {RETENTION_CHECK} is set"),
+        false => format!("retention is paused; to resume it, use --set {RETENTION_CHECK}=5m"),
+    });
+}
+
 impl ShapeArgs {
+    /// Reads the secrets, files and variables that the options refer to.
+    pub(super) fn resolve(&mut self, context: &mut Context) -> Result<(), CliError> {
+        let levels = self.feature_levels();
+        let has_two =
+            |(name, level): &&(String, i16)| levels.iter().any(|other| other.0 == *name && other.1 != *level);
+        if let Some((name, _)) = levels.iter().find(has_two) {
+            return Err(CliError::usage(format!("the options give {name} two different levels")));
+        }
+        set_option::resolve(&mut self.set, context)?;
+        self.set.splice(..0, self.foreign.read(context)?);
+        Ok(())
+    }
+
+    fn feature_levels(&self) -> Vec<(String, i16)> {
+        let quorum =
+            self.quorum.map(|quorum| (KRAFT_VERSION.to_owned(), i16::from(quorum == QuorumArg::Dynamic)));
+        let version = self.metadata_version.map(|level| (METADATA_VERSION.to_owned(), level));
+        self.features.iter().cloned().chain(quorum).chain(version).collect()
+    }
+
     /// Returns the specification of the cluster with this name.
     pub fn spec(&self, name: &str) -> Spec {
+        let nodes = self.set.iter().filter_map(|set| set.node);
         let spec = Spec {
             name: name.to_owned(),
             nodes: self.nodes,
@@ -90,6 +175,9 @@ impl ShapeArgs {
                 RolesArg::Combined => Layout::Combined,
                 RolesArg::Separate => Layout::Separate,
             }),
+            node_ids: sorted_ids(self.node_ids.as_ref()),
+            controller_ids: sorted_ids(self.controller_ids.as_ref()),
+            feature_levels: self.feature_levels().into_iter().collect(),
             log_dirs: self.log_dirs,
             racks: self.racks.clone(),
             listen: self.listen,
@@ -98,7 +186,8 @@ impl ShapeArgs {
                 ProfileArg::Fast => Profile::Fast,
                 ProfileArg::Real => Profile::Real,
             }),
-            properties: self.set.iter().map(|set| (set.key.clone(), set.value.clone())).collect(),
+            properties: set_option::of_node(&self.set, None),
+            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect(),
             topics: self.topics.clone(),
             registry: self.registry.choice(),
             ..Spec::default()
@@ -106,10 +195,24 @@ impl ShapeArgs {
         self.security.applied_to(spec)
     }
 
-    /// Names the properties that the nodes accept but ignore.
-    pub(super) fn note_unused_properties(&self, context: &mut Context) {
-        for name in without_effect(&self.spec("").properties) {
-            context.note(&format!("property {name} has no effect here"));
+    /// Names the settings of a started cluster that do not have the effect that the user may expect.
+    pub(super) fn note_settings(&self, state: &State, context: &mut Context) {
+        note_unused_properties(&self.set, context);
+        if let Some(warning) = too_few_brokers(&state.properties, state.brokers().count()) {
+            context.note(&format!("warning: {warning}"));
         }
+        if self.snapshot.is_some() {
+            note_retention(state, context);
+        }
+    }
+}
+
+/// Names the properties that the nodes accept but ignore.
+pub(super) fn note_unused_properties(properties: &[Property], context: &mut Context) {
+    let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect();
+    match without_effect(&properties).collect::<Vec<_>>().as_slice() {
+        [] => {}
+        [name] => context.note(&format!("property {name} has no effect here")),
+        names => context.note(&format!("properties {} have no effect here", names.join(", "))),
     }
 }

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use kr_interchange::{InterchangeError, Transfer};
 
-use super::clusters::up_error;
-use super::launch::take_signals;
+use super::clusters::{take_signals, up_error};
 use crate::commands::prelude::*;
 use crate::progress::Progress;
 

@@ -3,19 +3,19 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{ADMIN, Login, Spec};
+use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State};
 
 use super::cluster_file::FileArgs;
 use super::clusters::{
-    NameArgs, READY_TIMEOUT, existing, ready_timeout, remove_leftovers, running, up_error,
+    NameArgs, READY_TIMEOUT, existing, ready_timeout, remove_leftovers, running, take_signals, up_error,
 };
 use super::detach;
 use super::foreground::StatusLine;
-use super::launch::{Launch, serve, start, take_signals};
+use super::launch::{Launch, serve, start};
 use super::other_target::warn_of_other_target;
 use super::ready::ReadyCluster;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
-use super::set_option::{self, warn_of_visible_secrets};
+use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
 use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
@@ -33,13 +33,13 @@ pub struct UpArgs {
     #[command(flatten)]
     pub files: FileArgs,
 
-    /// Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    /// Port of the first broker; the others follow; 0 selects free ports [default: 9092, or 0 with --snapshot]
     #[arg(long, value_name = "PORT")]
     pub port: Option<u16>,
 
     /// Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot,
     /// such as `kr migrate dry-run --out` writes
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with = "snapshot")]
     pub metadata: Option<PathBuf>,
 
     /// Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -79,7 +79,11 @@ impl UpArgs {
             copy_of: self.copy_of.clone(),
             ..self.shape.spec(self.name.as_str())
         };
-        Launch { spec, ready_timeout: self.wait.flatten().unwrap_or(READY_TIMEOUT) }
+        Launch {
+            spec,
+            snapshot: self.shape.snapshot.clone(),
+            ready_timeout: self.wait.flatten().unwrap_or(READY_TIMEOUT),
+        }
     }
 }
 
@@ -90,8 +94,11 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if !args.detach {
         warn_of_visible_secrets(&args.shape.set, context);
     }
-    set_option::resolve(&mut args.shape.set, context)?;
-    let files = args.files.read_for(args.name.as_str(), args.fresh, context)?;
+    args.shape.resolve(context)?;
+    let files = match args.shape.snapshot {
+        Some(_) => args.files.read(false, context)?,
+        None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
+    };
     let launch = args.launch();
     if args.detach {
         let mut ready = detach::start_supervisor(&launch, context, began).await?;
@@ -122,21 +129,12 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
 
 /// Registers a context for the cluster, notifies waiting processes and prints the cluster.
 async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let servers: Vec<String> = ready.bootstrap_servers.split(',').map(str::to_owned).collect();
-    let flag = context.global.config.as_deref();
     let (cluster_dir, state) = existing(context, &ready.name)?;
-    let login = Login::read(&cluster_dir, &state, ADMIN).map_err(up_error)?;
-    let mut properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
-    properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
-    match register_dev_context(&context.environment, flag, &ready.name, &servers, &properties) {
-        Ok(registered) => ready.kr_context = Some(registered.context),
-        // The cluster works without a context.
-        Err(error) => context.warn(&format!("warning: cannot register a context for the cluster: {error}")),
-    }
+    ready.kr_context = register_context(&cluster_dir, &state, context)?;
     if let Some(fd) = args.ready_fd {
         report_ready(fd, &ready)?;
     }
-    args.shape.note_unused_properties(context);
+    args.shape.note_settings(&state, context);
     if !ready.already_running {
         warn_of_access(&state, context);
     }
@@ -150,6 +148,27 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
         warn_of_offline_partitions(&status, context);
     }
     Ok(exit)
+}
+
+/// Creates or updates the context of a cluster, and returns its name.
+pub(super) fn register_context(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    context: &mut Context,
+) -> Result<Option<String>, CliError> {
+    let servers: Vec<String> = state.bootstrap().split(',').map(str::to_owned).collect();
+    let login = Login::read(cluster_dir, state, ADMIN).map_err(up_error)?;
+    let mut properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
+    properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
+    let flag = context.global.config.as_deref();
+    match register_dev_context(&context.environment, flag, &state.name, &servers, &properties) {
+        Ok(registered) => Ok(Some(registered.context)),
+        // The cluster works without a context.
+        Err(error) => {
+            context.warn(&format!("warning: cannot register a context for the cluster: {error}"));
+            Ok(None)
+        }
+    }
 }
 
 fn report_ready(fd: u32, ready: &ReadyCluster) -> Result<(), CliError> {
@@ -233,10 +252,24 @@ mod tests {
     }
 
     #[test]
+    fn ids_levels_and_properties_of_one_node_reach_the_specification() {
+        let typed =
+            ["--node-ids=7,0-1", "--quorum=dynamic", "--metadata-version=3.9", "--set=7:num.partitions=2"];
+        let spec = parse(&typed).launch().spec;
+        assert_eq!(spec.node_ids, [0, 1, 7]);
+        assert_eq!(spec.feature_levels.into_values().collect::<Vec<_>>(), [1, 21]);
+        assert!(spec.properties.is_empty());
+        assert_eq!(spec.node_properties[&7]["num.partitions"], "2");
+    }
+
+    #[test]
     fn invalid_values_are_rejected() {
         for bad in [
             ["--set", "novalue"],
             ["--set", "=v"],
+            ["--set", "one:a=v"],
+            ["--feature", "group.version=7"],
+            ["--metadata-version", "2.8"],
             ["--topic", "t:0"],
             ["--listen", "box"],
             ["--advertise", "0.0.0.0"],

@@ -99,5 +99,5 @@ fn authority_key(dir: &SecurityDir) -> PathBuf {
 
 /// Returns a name that no other cluster has, so that one trust store can hold the authorities of several.
 fn authority_name(state: &State) -> String {
-    format!("kr dev authority {}", state.cluster_id)
+    format!("kr dev authority {}", state.authority_of.as_ref().unwrap_or(&state.cluster_id))
 }

@@ -44,6 +44,21 @@ pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Re
     Ok(login)
 }
 
+/// Gives a new broker the current users of PLAIN. An earlier broker with its id may have left an older list.
+pub(crate) async fn update_plain_users(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    broker: i32,
+) -> Result<(), UpError> {
+    if state.secure != Some(SecureMode::Plain) {
+        return Ok(());
+    }
+    let users = broker::plain_users(&SecurityDir::of(cluster_dir))?;
+    let edit = ConfigEdit::set(plain_property(&state.properties), users);
+    let outcome = set_config(admin_options(cluster_dir, state)?, vec![broker], edit).await;
+    outcome.map_err(|error| failed(format!("give broker {broker} the users"), &error))
+}
+
 /// Writes the credentials and client files of a user without telling the brokers. Returns its password, if the mode has
 /// passwords: the given one, or else the one that it has, or a new one.
 ///

@@ -8,12 +8,15 @@ use std::path::Path;
 
 use kr_devcluster::NodeState;
 use kr_metadata::features;
+use kr_wire::ids::NodeId;
 use serde_json::{Map, Value, json};
 
 use super::cluster_file;
 use super::nodes::{KEY_SET_URL, Network, NodeSettings, java_option, to_text};
 use super::source::{Exported, Settings, Source, word};
+use crate::copy::random_directory_id;
 use crate::error::InterchangeError;
+use crate::voters::voting;
 
 const IMAGE: &str = "apache/kafka:4.4.0";
 /// Directories of the image for scripts, data and secrets.
@@ -34,10 +37,21 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let settings = NodeSettings::new(source, Network::Containers, false);
     let (mut services, mut volumes, mut configs) = (Map::new(), Map::new(), Map::new());
     configs.insert(FORMAT_OPTIONS.to_owned(), inline(&format_options(source, &passwords)));
+    let voters = initial_controllers(source);
     for node in &source.state.nodes {
         let count = node.log_dir_names(source.state.log_dirs).len();
         let log_dirs: Vec<String> = (1..=count).map(|number| format!("{DATA}/{number}")).collect();
-        services.insert(node.dir_name(), service(source, node, settings.of(node, &log_dirs), &mut configs)?);
+        let quorum = match &voters {
+            Some(voters) if source.log.voters.contains(&NodeId(node.id)) => {
+                format!(" --initial-controllers {voters}")
+            }
+            Some(_) => " --no-initial-controllers".to_owned(),
+            None => String::new(),
+        };
+        services.insert(
+            node.dir_name(),
+            service(source, node, settings.of(node, &log_dirs), &quorum, &mut configs)?,
+        );
         volumes.insert(node.dir_name(), json!({}));
     }
     let name = source.state.name.to_ascii_lowercase().replace('.', "-");
@@ -52,11 +66,21 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     Ok(exported)
 }
 
-/// Returns the service of a node, and adds the configs that it uses.
+/// Returns the first voters of a dynamic quorum with new directory ids, as `kafka-storage.sh format` takes them.
+fn initial_controllers(source: &Source<'_>) -> Option<String> {
+    let voters = voting(source.state, &source.log.voters).into_iter();
+    let voters = voters.map(|node| {
+        format!("{}@{}:{}:{}", node.id, node.dir_name(), node.controller_port, random_directory_id())
+    });
+    source.log.has_dynamic_quorum.then(|| voters.collect::<Vec<_>>().join(","))
+}
+
+/// Returns the service of a node, and adds the configs that it uses. `quorum` has more options for its formatting.
 fn service(
     source: &Source<'_>,
     node: &NodeState,
     mut settings: Settings,
+    quorum: &str,
     configs: &mut Map<String, Value>,
 ) -> Result<Value, InterchangeError> {
     let properties = format!("{}.properties", node.dir_name());
@@ -80,7 +104,7 @@ fn service(
     }
     configs.insert(properties.clone(), inline(&to_text(&settings)));
     let script = format!(
-        "{SCRIPTS}/kafka-storage.sh format --ignore-formatted --config {SECRETS}/{properties} @{SECRETS}/{FORMAT_OPTIONS} \
+        "{SCRIPTS}/kafka-storage.sh format --ignore-formatted --config {SECRETS}/{properties} @{SECRETS}/{FORMAT_OPTIONS}{quorum} \
          && exec {SCRIPTS}/kafka-server-start.sh {SECRETS}/{properties}"
     );
     let ports = node.listener_ports.values().chain([&node.broker_port]).filter(|port| **port != 0);
@@ -104,7 +128,8 @@ fn format_options(source: &Source<'_>, passwords: &BTreeMap<String, String>) -> 
     let version = image.metadata_version().unwrap_or_default();
     let mut options = vec![format!("--cluster-id={}", source.state.cluster_id)];
     options.extend(features::version_name(version).map(|name| format!("--release-version={name}")));
-    for feature in features::FEATURES {
+    // The options for the first voters determine `kraft.version`.
+    for feature in features::FEATURES.iter().filter(|feature| feature.name != features::KRAFT_VERSION) {
         let level = image.feature_level(feature.name);
         if level != feature.default_level(version) {
             options.push(format!("--feature={}={level}", feature.name));

@@ -13,10 +13,10 @@ use kr_security::jaas;
 
 use super::source::{Settings, Source, add_super_user, jaas_entry, mechanisms, of_listener, prefix};
 use crate::detach::machine_configs;
+use crate::voters::LOOPBACK;
 
 /// Super user with which the nodes log in to each other.
 const NODE_USER: &str = "kafka-node";
-const LOOPBACK: &str = "127.0.0.1";
 const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const TOKEN_VALIDATOR: &str =
     "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
@@ -25,12 +25,13 @@ pub(super) const KEY_SET_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const CONTAINER_PORT: u16 = 29092;
 
 /// Properties that come first in a file.
-const FIRST: [&str; 10] = [
+const FIRST: [&str; 11] = [
     "node.id",
     "process.roles",
     "broker.rack",
     "log.dirs",
     "controller.quorum.voters",
+    "controller.quorum.bootstrap.servers",
     "controller.listener.names",
     "listeners",
     "advertised.listeners",
@@ -79,20 +80,25 @@ impl<'a> NodeSettings<'a> {
     pub(super) fn of(&self, node: &NodeState, log_dirs: &[String]) -> Settings {
         let source = self.source;
         let mut settings = source.settings.clone();
+        settings.extend(source.state.node_properties.get(&node.id).cloned().unwrap_or_default());
         for broker in [String::new(), node.id.to_string()] {
             let is_removed =
                 |key: &String| machine_configs(source.image()).any(|(_, removed, _)| removed == key);
             let dynamic = source.dynamic_configs(&broker).into_iter();
             settings.extend(dynamic.filter(|(key, _)| !self.keeps_metadata || is_removed(key)));
         }
-        let voters = source.state.nodes.iter().filter(|voter| voter.roles.is_controller());
-        let voters =
-            voters.map(|voter| format!("{}@{}:{}", voter.id, self.host(voter), voter.controller_port));
+        let is_dynamic = source.log.has_dynamic_quorum;
+        let controllers = source.state.controllers().map(|controller| {
+            let address = format!("{}:{}", self.host(controller), controller.controller_port);
+            if is_dynamic { address } else { format!("{}@{address}", controller.id) }
+        });
+        let quorum =
+            if is_dynamic { "controller.quorum.bootstrap.servers" } else { "controller.quorum.voters" };
         settings.extend(node.rack.clone().map(|rack| ("broker.rack".to_owned(), rack)));
         set(&mut settings, "node.id", node.id.to_string());
         set(&mut settings, "process.roles", node.roles.as_str());
         set(&mut settings, "log.dirs", log_dirs.join(","));
-        set(&mut settings, "controller.quorum.voters", voters.collect::<Vec<_>>().join(","));
+        set(&mut settings, quorum, controllers.collect::<Vec<_>>().join(","));
         self.set_listeners(&mut settings, node);
         source.listeners.brokers.iter().for_each(|listener| complete_sasl(&mut settings, listener));
         complete_store_types(&mut settings);

@@ -2,36 +2,34 @@
 //!
 //! Without data, the directories are formatted with the feature levels and the SCRAM credentials of the cluster.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use kr_devcluster::NodeState;
-use kr_log::meta_properties::MetaProperties;
-use kr_log::{RealDisk, layout};
+use kr_log::layout;
 use kr_metadata::{bootstrap, features, snapshot};
 use kr_text::shell;
-use kr_wire::ids::{LeaderEpoch, NodeId};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
 use super::cluster_file;
 use super::nodes::{Network, NodeSettings, java_option, to_text};
 use super::source::{Exported, Source, word};
-use crate::copy::{LogDir, Transfer, copy_log_dirs, create_dir, random_directory_id, write_file};
-use crate::detach::DetachedLog;
+use crate::copy::{LogDir, Transfer, copy_log_dirs, create_dir, write_file};
+use crate::detach::{DetachedLog, identify};
 use crate::error::InterchangeError;
+use crate::voters::CopiedVoters;
 
 /// Writes the export. With a transfer, it contains the data.
 pub(super) fn write(source: &Source<'_>, transfer: Option<&Transfer>) -> Result<Exported, InterchangeError> {
     let mut exported = source.begin();
-    if let Some(transfer) = transfer {
-        copy_data(source, transfer)?;
+    match transfer {
+        Some(transfer) => copy_data(source, transfer)?,
+        None => write_bootstrap(source)?,
     }
     let settings = NodeSettings::new(source, Network::Loopback, transfer.is_some());
     // The properties come last, so that an incomplete copy cannot be started.
     for node in &source.state.nodes {
         let dirs = log_dirs(source, node);
-        if transfer.is_none() {
-            write_bootstrap(source, &dirs[0])?;
-        }
-        dirs.iter().try_for_each(|dir| format(source, node, dir))?;
+        dirs.iter().try_for_each(|dir| identify(source.state, node, dir).map(drop))?;
         let settings =
             settings.of(node, &dirs.iter().map(|dir| dir.display().to_string()).collect::<Vec<_>>());
         let path = source.target.join(node.dir_name()).join("server.properties");
@@ -70,33 +68,33 @@ fn copy_data(source: &Source<'_>, transfer: &Transfer) -> Result<(), Interchange
         }
     }
     copy_log_dirs(&listed.iter().map(|(dir, target)| (dir, target.clone())).collect::<Vec<_>>(), transfer)?;
-    let brokers = nodes.iter().filter(|node| node.roles.is_broker()).map(|node| NodeId(node.id));
-    let detached = DetachedLog::new(&source.log, &brokers.collect());
-    nodes.iter().try_for_each(|node| detached.write(&log_dirs(source, node)[0]))
+    DetachedLog::new(&source.log, source.state).write(|node| log_dirs(source, node).remove(0))
 }
 
-/// Writes the first records of the new cluster.
-fn write_bootstrap(source: &Source<'_>, dir: &Path) -> Result<(), InterchangeError> {
+/// Writes the first records of the new cluster, and the first voters of a dynamic quorum.
+fn write_bootstrap(source: &Source<'_>) -> Result<(), InterchangeError> {
     let image = source.image();
     let levels: Vec<(&str, i16)> =
         features::FEATURES.iter().map(|feature| (feature.name, image.feature_level(feature.name))).collect();
     let users: Vec<_> = image.scram().values().cloned().collect();
     let records = bootstrap::records_with(image.metadata_version().unwrap_or_default(), &levels, &users);
-    create_dir(dir)?;
-    write_file(&dir.join(layout::BOOTSTRAP_CHECKPOINT), snapshot::write(&records, LeaderEpoch(0), 0))
-}
-
-/// Gives a log directory its identity, unless it has one.
-fn format(source: &Source<'_>, node: &NodeState, dir: &Path) -> Result<(), InterchangeError> {
-    if dir.join(layout::META_PROPERTIES).exists() {
-        return Ok(());
+    let directory = |node: &NodeState| identify(source.state, node, &log_dirs(source, node)[0]);
+    let voters =
+        source.log.has_dynamic_quorum.then(|| CopiedVoters::new(source.state, &source.log.voters, directory));
+    let voters = voters.transpose()?;
+    for node in &source.state.nodes {
+        let dir = log_dirs(source, node).remove(0);
+        create_dir(&dir)?;
+        write_file(&dir.join(layout::BOOTSTRAP_CHECKPOINT), snapshot::write(&records, LeaderEpoch(0), 0))?;
+        if let Some(voters) = voters.as_ref().filter(|_| source.log.voters.contains(&NodeId(node.id))) {
+            let (dir, name) =
+                (dir.join(layout::METADATA_DIR), layout::snapshot_file(Offset::ZERO, LeaderEpoch(0)));
+            create_dir(&dir)?;
+            write_file(
+                &dir.join(name),
+                snapshot::write_with(&records, &voters.records(), LeaderEpoch(0), 0),
+            )?;
+        }
     }
-    create_dir(dir)?;
-    let meta = MetaProperties {
-        version: 1,
-        cluster_id: Some(source.state.cluster_id.clone()),
-        node_id: Some(NodeId(node.id)),
-        directory_id: Some(random_directory_id()),
-    };
-    Ok(meta.write(&RealDisk::default(), dir)?)
+    Ok(())
 }

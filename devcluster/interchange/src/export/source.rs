@@ -109,8 +109,7 @@ impl<'a> Source<'a> {
                 .push(format!("the export lacks {}, which `kr dev` does not run", named("broker", others)));
         }
         if self.state.is_imported {
-            self.warnings
-                .push("Apache Kafka applies retention, which is paused in this imported cluster".to_owned());
+            self.warnings.push("Apache Kafka applies retention, which is paused in this cluster".to_owned());
         }
     }
 

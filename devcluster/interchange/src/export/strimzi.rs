@@ -65,6 +65,12 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     settings.extend(source.dynamic_configs(""));
     // Strimzi has one config for all brokers.
     settings.extend(first_broker.iter().flat_map(|broker| source.dynamic_configs(broker)));
+    if !source.state.node_properties.is_empty() {
+        let nodes = named("node", source.state.node_properties.keys());
+        exported
+            .warnings
+            .push(format!("Strimzi has one config for all nodes, so the settings of {nodes} are left out"));
+    }
     let listeners = listeners(source, &settings);
     let has = |kind: &str| listeners.iter().any(|listener| listener["authentication"]["type"] == kind);
     let logins = Logins { has_certificates: has("tls"), has_scram: has("scram-sha-512") };

@@ -49,12 +49,6 @@ pub(super) fn differences(
 ) -> Result<Vec<String>, InterchangeError> {
     let image = &log.image;
     let mut found = Vec::new();
-    if log.has_dynamic_quorum {
-        found.push(
-            "its quorum is dynamic (kraft.version 1), and the copy gets a static one without the history of the metadata log"
-                .to_owned(),
-        );
-    }
     if let Some(path) = &log.damaged {
         found.push(format!("the metadata ends at offset {}, because {} is damaged", log.end, path.display()));
     }

@@ -9,7 +9,7 @@ mod fidelity;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use kr_devcluster::{ADMIN, AdoptedNode, AdoptedNodes, Adoption, ClusterDir, SecureMode, Spec};
+use kr_devcluster::{ADMIN, AdoptedNode, AdoptedNodes, Adoption, ClusterDir, SecureMode, Spec, State};
 use kr_metadata::features::gate;
 use kr_node::Roles;
 use kr_wire::ids::NodeId;
@@ -66,15 +66,15 @@ impl Import {
         Ok(Self { directories, log, adoption, differences })
     }
 
-    /// Returns true if the cluster will keep old records and offsets until the user turns retention on.
-    pub fn pauses_retention(&self) -> bool {
-        self.adoption.state().is_imported
+    /// Returns the state that the cluster will have.
+    pub fn state(&self) -> &State {
+        self.adoption.state()
     }
 
     /// Copies the directories and creates the cluster. Returns warnings for the user.
     ///
     /// # Errors
-    /// Fails if a file cannot be copied. An earlier cluster with the same name is replaced only after all partitions.
+    /// Fails if a file cannot be copied. An earlier cluster with the same name is replaced only by a complete copy.
     pub fn run(self, transfer: &Transfer) -> Result<Vec<String>, InterchangeError> {
         let Self { directories, log, adoption, differences: mut warnings } = self;
         let nodes = &adoption.state().nodes;
@@ -85,10 +85,9 @@ impl Import {
             })
             .collect();
         copy_log_dirs(&pairs, transfer)?;
-        let brokers = nodes.iter().filter(|node| node.roles.is_broker()).map(|node| NodeId(node.id));
-        let mut detached = DetachedLog::new(&log, &brokers.collect());
+        let mut detached = DetachedLog::new(&log, adoption.state());
         let mut kept = BTreeSet::new();
-        for record in adoption.replace_earlier()? {
+        for record in adoption.prepare_security()? {
             match &record {
                 MetadataRecord::UserScramCredential(user)
                     if user.name != ADMIN && has_user(&log, &user.name) =>
@@ -98,9 +97,7 @@ impl Import {
                 _ => detached.append([record]),
             }
         }
-        for node in nodes {
-            detached.write(&adoption.log_dirs(node)[0])?;
-        }
+        detached.write(|node| adoption.log_dirs(node).remove(0))?;
         adoption.finish()?;
         warnings.extend(kept.iter().map(|user| {
             format!("the user \"{user}\" keeps the original password, so the generated client files do not work for it")
@@ -150,14 +147,15 @@ fn data_dirs<'a>(directories: &'a Directories, log: &MetadataLog, node: NodeId) 
     if used.is_empty() { vec![&own[0].content] } else { used }
 }
 
-/// Returns the nodes of the copy. A controller that is only an observer is left out.
+/// Returns the nodes of the copy. In a static quorum, a controller that is only an observer is left out.
 fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, InterchangeError> {
     let (mut nodes, mut log_dirs) = (Vec::new(), 1);
     for id in directories.by_node.keys() {
         let dirs = data_dirs(directories, log, *id);
         let broker = log.image.broker(*id);
         let is_broker = broker.is_some() || dirs.iter().any(|dir| !dir.partitions.is_empty());
-        let roles = match (is_broker, log.voters.contains(id)) {
+        let is_observer = log.has_dynamic_quorum && log.image.controller(*id).is_some();
+        let roles = match (is_broker, log.voters.contains(id) || is_observer) {
             (true, true) => Roles::Combined,
             (true, false) => Roles::Broker,
             (false, true) => Roles::Controller,
@@ -176,5 +174,10 @@ fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, I
     if !nodes.iter().any(|node| node.roles.is_controller()) {
         nodes[0].roles = Roles::Combined;
     }
-    Ok(AdoptedNodes { cluster_id: directories.cluster_id.clone(), nodes, log_dirs })
+    Ok(AdoptedNodes {
+        cluster_id: directories.cluster_id.clone(),
+        nodes,
+        log_dirs,
+        has_dynamic_quorum: log.has_dynamic_quorum,
+    })
 }

@@ -1,0 +1,64 @@
+//! `--server-properties` and `--from-env`: takes the settings of an Apache Kafka broker, and names those that are skipped.
+
+use std::path::PathBuf;
+
+use kr_interchange::ForeignSettings;
+
+use super::set_option::Property;
+use super::transfer::interchange_error;
+use crate::commands::prelude::*;
+
+/// Sources of broker properties besides `--set`.
+#[derive(Clone, Debug, Default, Args)]
+pub struct ForeignSettingsArgs {
+    /// Take the properties of every node from a server.properties, an env file or a Compose file, except ids,
+    /// directories, listeners and logins; may be repeated
+    #[arg(long, value_name = "FILE")]
+    server_properties: Vec<PathBuf>,
+
+    /// Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    #[arg(long)]
+    from_env: bool,
+}
+
+impl ForeignSettingsArgs {
+    /// Reads the sources. Returns their properties, of which later ones override earlier ones.
+    pub(super) fn read(&self, context: &mut Context) -> Result<Vec<Property>, CliError> {
+        let variables =
+            context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let variables = variables.collect();
+        let mut sources: Vec<_> =
+            self.server_properties.iter().map(|path| ForeignSettings::of_file(path, &variables)).collect();
+        sources.extend(self.from_env.then(|| ForeignSettings::of_variables(variables)));
+        let mut properties = Vec::new();
+        for settings in sources {
+            let settings =
+                settings.map_err(|error| CliError { kind: Kind::Usage, ..interchange_error(error) })?;
+            report(&settings, context);
+            properties.extend(settings.properties.into_iter().map(|(key, value)| Property {
+                node: None,
+                key,
+                value,
+            }));
+        }
+        Ok(properties)
+    }
+}
+
+fn report(settings: &ForeignSettings, context: &mut Context) {
+    context.note(&format!(
+        "using {} from {}",
+        counted(settings.properties.len(), "setting"),
+        settings.source
+    ));
+    for (names, reason) in [
+        (&settings.own, "`kr dev` has its own ids, directories, listeners and logins"),
+        (&settings.unknown, "`kr dev` does not know them"),
+        (&settings.unresolved, "their values have placeholders; use --set"),
+    ] {
+        if !names.is_empty() {
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            context.note(&format!("  skipped because {reason}: {}", names.join(", ")));
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! `kr dev node add|remove|replace-disk`: changes the nodes of a running cluster.
+
+use kr_devcluster::{ChangedNode, NewNode, NodeChange, NodeView, RUN_PREFIX, Remote};
+
+use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
+use super::set_option::{self, Property};
+use super::shape_args::note_unused_properties;
+use super::up::register_context;
+use crate::args::ConfirmArgs;
+use crate::commands::prelude::*;
+use crate::confirm::{Question, confirm};
+
+const ADD_EXAMPLES: &str = "\
+Examples:
+  kr dev node add
+  kr dev node add --id 7 --rack c --set log.retention.ms=1h
+  kr dev node add --roles controller
+
+A new broker has no replicas; move some to it with `kr reassign`. A new controller is an observer until
+`kr quorum add` makes it a voter.";
+
+const REMOVE_EXAMPLES: &str = "\
+Examples:
+  kr dev node remove 4
+
+The node must have no replicas and must not be a voter. Otherwise the error lists the commands to run first.";
+
+const REPLACE_EXAMPLES: &str = "\
+Examples:
+  kr dev node replace-disk 2 --yes
+
+A broker copies its replicas from the others. A voter becomes an observer, because its new directory has another id:
+continue with `kr quorum remove` and `kr quorum add`.";
+
+/// Verbs of `kr dev node`.
+#[derive(Debug, Subcommand)]
+pub enum NodeCommand {
+    /// Add a broker or a controller
+    #[command(after_help = ADD_EXAMPLES)]
+    Add(AddNodeArgs),
+    /// Stop and unregister a node, and delete its directories
+    #[command(visible_alias = "rm", after_help = REMOVE_EXAMPLES)]
+    Remove(RemoveNodeArgs),
+    /// Restart a node with empty directories, as after the loss of its disks
+    #[command(alias = "wipe", after_help = REPLACE_EXAMPLES)]
+    ReplaceDisk(ReplaceDiskArgs),
+}
+
+/// Arguments of `kr dev node add`.
+#[derive(Debug, Args)]
+pub struct AddNodeArgs {
+    #[command(flatten)]
+    name: WhichArgs,
+
+    /// Roles of the node, as in process.roles; a controller needs a dynamic quorum
+    #[arg(
+        long,
+        alias = "role",
+        value_enum,
+        value_name = "ROLE,...",
+        value_delimiter = ',',
+        default_value = "broker"
+    )]
+    roles: Vec<RoleArg>,
+
+    /// Id of the node [default: the next one; from 101 for a controller]
+    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(i32).range(0..))]
+    id: Option<i32>,
+
+    /// Rack of a broker [default: the rack with the fewest brokers]
+    #[arg(long, value_name = "RACK")]
+    rack: Option<String>,
+
+    /// Port of the broker, or of a node that is only a controller; 0 selects any [default: the next free one]
+    #[arg(long, value_name = "PORT")]
+    port: Option<u16>,
+
+    /// Set a Kafka property on this node; may be repeated
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    set: Vec<Property>,
+}
+
+/// `--roles`
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum RoleArg {
+    /// Hosts partitions
+    Broker,
+    /// Can become a voter of the metadata quorum
+    Controller,
+    /// Both
+    Combined,
+}
+
+/// Arguments of `kr dev node remove`.
+#[derive(Debug, Args)]
+pub struct RemoveNodeArgs {
+    /// Id of the node
+    #[arg(value_name = "NODE")]
+    node: i32,
+
+    #[command(flatten)]
+    name: WhichArgs,
+}
+
+/// Arguments of `kr dev node replace-disk`.
+#[derive(Debug, Args)]
+pub struct ReplaceDiskArgs {
+    /// Id of the node
+    #[arg(value_name = "NODE")]
+    node: i32,
+
+    #[command(flatten)]
+    name: WhichArgs,
+
+    /// Replace it even if records or the majority of the quorum are lost
+    #[arg(long)]
+    force: bool,
+
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+/// A node that was added, was removed, or got a new disk.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ChangedNodeRow {
+    #[serde(flatten)]
+    node: NodeView,
+    /// Addresses for clients after the change.
+    bootstrap_servers: String,
+}
+
+impl Item for ChangedNodeRow {
+    const KIND: &'static str = "kr.dev.node/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("NODE", |row| Cell::number(row.node.id)),
+        ("ROLES", |row| Cell::text(&row.node.roles)),
+        ("RACK", |row| Cell::text_or_dash(row.node.rack.as_deref())),
+        ("STATE", |row| Cell::text(&row.node.state)),
+        ("PORT", |row| Cell::maybe(row.node.broker_port.or(row.node.controller_port))),
+        ("QUORUM", |row| Cell::text_or_dash(row.node.quorum.as_deref())),
+    ];
+}
+
+published!(ChangedNodeRow, "dev node add", "dev node remove", "dev node replace-disk");
+
+/// Runs a verb of `kr dev node`.
+pub async fn run(command: NodeCommand, context: &mut Context) -> Result<Exit, CliError> {
+    let (NodeCommand::Add(AddNodeArgs { name, .. })
+    | NodeCommand::Remove(RemoveNodeArgs { name, .. })
+    | NodeCommand::ReplaceDisk(ReplaceDiskArgs { name, .. })) = &command;
+    let name = name.name(context)?;
+    let remote = running(context, &name)?;
+    let change = match command {
+        NodeCommand::Add(args) => NodeChange::Add(new_node(args, context)?),
+        NodeCommand::Remove(args) => NodeChange::Remove { node: args.node },
+        NodeCommand::ReplaceDisk(args) => confirm_replacement(&args, &name, &remote, context).await?,
+    };
+    let outcome = send(&remote, change, false, context).await;
+    let (cluster_dir, state) = existing(context, &name)?;
+    // A change can have happened although the cluster is not ready after it. `kr dev run` has no context.
+    if !name.starts_with(RUN_PREFIX) || !state.ephemeral {
+        register_context(&cluster_dir, &state, context)?;
+    }
+    let ChangedNode { node, notes } = outcome?;
+    let exit =
+        context.show(&Report::of(vec![ChangedNodeRow { node, bootstrap_servers: state.bootstrap() }]))?;
+    notes.iter().for_each(|note| context.note(note));
+    Ok(exit)
+}
+
+fn new_node(mut args: AddNodeArgs, context: &mut Context) -> Result<NewNode, CliError> {
+    let has = |role| args.roles.contains(&role) || args.roles.contains(&RoleArg::Combined);
+    let (is_broker, is_controller) = (has(RoleArg::Broker), has(RoleArg::Controller));
+    if args.rack.is_some() && !is_broker {
+        return Err(CliError::usage("--rack has no effect here: only a broker has a rack"));
+    }
+    if args.set.iter().any(|set| set.node.is_some()) {
+        return Err(CliError::usage("--set applies to the new node; leave out the id before the key"));
+    }
+    set_option::resolve(&mut args.set, context)?;
+    note_unused_properties(&args.set, context);
+    let properties = set_option::of_node(&args.set, None);
+    Ok(NewNode { id: args.id, is_controller, is_broker, rack: args.rack, port: args.port, properties })
+}
+
+/// Checks the replacement of a disk, and asks the user.
+async fn confirm_replacement(
+    args: &ReplaceDiskArgs,
+    name: &str,
+    remote: &Remote,
+    context: &mut Context,
+) -> Result<NodeChange, CliError> {
+    let change = NodeChange::ReplaceDisk { node: args.node, force: args.force };
+    send(remote, change.clone(), true, context).await?;
+    let (cluster_dir, state) = existing(context, name)?;
+    let names = state.node(args.node).map(|node| node.log_dir_names(state.log_dirs)).unwrap_or_default();
+    let losses: Vec<_> =
+        names.iter().map(|name| format!("all data in {}", cluster_dir.dir().join(name).display())).collect();
+    let question = Question {
+        action: &format!("replace the disk of node {}", args.node),
+        effects: &losses,
+        cluster_id: Some(&state.cluster_id),
+        type_to_agree: None,
+        without_person: "repeat with --yes",
+    };
+    confirm(context, &question, args.confirm.yes)?;
+    Ok(change)
+}
+
+async fn send(
+    remote: &Remote,
+    change: NodeChange,
+    is_dry_run: bool,
+    context: &Context,
+) -> Result<ChangedNode, CliError> {
+    let outcome = remote.change_node(change, is_dry_run, ready_timeout(None, context)).await;
+    outcome.map_err(remote_error)?.map_err(|error| {
+        let kind = if error.is_unsafe { Kind::Refused } else { Kind::Failed };
+        error.hints.into_iter().fold(CliError::new(kind, error.message), CliError::hint)
+    })
+}

@@ -1,0 +1,290 @@
+//! `kr dev snapshot save|restore|list|delete`: named states of a cluster, from which each test run can start.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use kr_devcluster::{ClusterDir, State, admin_options, is_valid_name};
+use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
+use kr_text::size::human_bytes;
+
+use super::clusters::{NameArgs, WhichArgs, cluster_directory, existing, remote, remote_error, root};
+use super::down::wait_until_gone;
+use super::shape_args::ShapeArgs;
+use super::transfer::{interchange_error, with_progress};
+use super::up::{self, UpArgs};
+use crate::args::ConfirmArgs;
+use crate::commands::prelude::*;
+use crate::confirm::{Question, confirm};
+use crate::spans::show_time;
+
+/// Maximum time to look for groups with members before a snapshot.
+const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);
+
+const SAVE_EXAMPLES: &str = "\
+Examples:
+  kr dev snapshot save seeded
+  kr dev run --snapshot seeded -- cargo test
+  kr dev up -d --name second --snapshot seeded
+
+A running cluster does not answer while its files are copied, and then continues.";
+
+const RESTORE_EXAMPLES: &str = "\
+Examples:
+  kr dev snapshot restore seeded --yes
+  kr dev snapshot restore seeded --name second
+
+The cluster then runs in the background. One that exists keeps its id and its ports; a new one gets free ports.";
+
+/// Verbs of `kr dev snapshot`.
+#[derive(Debug, Subcommand)]
+pub enum SnapshotCommand {
+    /// Save the nodes, settings and data of a running or stopped cluster under a name
+    #[command(after_help = SAVE_EXAMPLES)]
+    Save(OneSnapshotArgs),
+    /// Give a cluster the state of a snapshot, and start it
+    #[command(after_help = RESTORE_EXAMPLES)]
+    Restore(OneSnapshotArgs),
+    /// List the snapshots
+    #[command(visible_alias = "ls")]
+    List,
+    /// Delete snapshots; clusters that began with them keep their data
+    #[command(visible_alias = "rm")]
+    Delete(DeleteSnapshotArgs),
+}
+
+/// Arguments of `kr dev snapshot save` and `restore`.
+#[derive(Debug, Args)]
+pub struct OneSnapshotArgs {
+    /// Name of the snapshot
+    #[arg(value_name = "SNAPSHOT")]
+    snapshot: String,
+
+    #[command(flatten)]
+    name: WhichArgs,
+
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+/// Arguments of `kr dev snapshot delete`.
+#[derive(Debug, Args)]
+pub struct DeleteSnapshotArgs {
+    /// Names of the snapshots
+    #[arg(value_name = "SNAPSHOT", required = true)]
+    snapshots: Vec<String>,
+
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+}
+
+/// A snapshot of a cluster.
+#[derive(Debug, Serialize, JsonSchema)]
+struct SnapshotRow {
+    name: String,
+    /// Name of the cluster that it was saved from.
+    cluster: String,
+    /// Time of the copy, in milliseconds since 1970.
+    saved_ms: i64,
+    nodes: usize,
+    /// Number of topics, without Kafka's internal ones.
+    topics: usize,
+    /// Size of all replicas.
+    size_bytes: u64,
+    /// `tls`, `mtls`, `plain`, `scram` or `oauth`; null without `--secure`.
+    secure: Option<String>,
+    directory: PathBuf,
+}
+
+impl SnapshotRow {
+    fn of(Snapshot { name, dir, info, state, .. }: Snapshot) -> Self {
+        Self {
+            name,
+            saved_ms: info.saved_ms,
+            nodes: state.nodes.len(),
+            topics: info.topics,
+            size_bytes: info.size_bytes,
+            secure: state.secure.map(|mode| mode.name().to_owned()),
+            cluster: state.name,
+            directory: dir,
+        }
+    }
+}
+
+impl Item for SnapshotRow {
+    const KIND: &'static str = "kr.dev.snapshot/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("NAME", |row| Cell::text(&row.name)),
+        ("CLUSTER", |row| Cell::text(&row.cluster)),
+        ("SAVED", |row| Cell::text(show_time(row.saved_ms))),
+        ("NODES", |row| Cell::number(row.nodes)),
+        ("TOPICS", |row| Cell::number(row.topics)),
+        ("SIZE", |row| Cell::number(human_bytes(row.size_bytes))),
+        ("SECURE", |row| Cell::text_or_dash(row.secure.as_deref())),
+    ];
+    const IF_EMPTY: &str = "no snapshots; create one with `kr dev snapshot save NAME`";
+}
+
+published!(SnapshotRow, "dev snapshot save", "dev snapshot list");
+
+/// A snapshot that was deleted.
+#[derive(Debug, Serialize, JsonSchema)]
+struct DeletedSnapshot {
+    name: String,
+}
+
+impl Item for DeletedSnapshot {
+    const KIND: &'static str = "kr.dev.snapshot.delete/v1";
+    const COLUMNS: Columns<Self> =
+        &[("NAME", |row| Cell::text(&row.name)), ("OUTCOME", |_| Cell::done("deleted"))];
+}
+
+published!(DeletedSnapshot, "dev snapshot delete");
+
+/// Runs a verb of `kr dev snapshot`.
+pub async fn run(command: SnapshotCommand, context: &mut Context) -> Result<Exit, CliError> {
+    let snapshots = Snapshots::of(&root(context)?);
+    match command {
+        SnapshotCommand::Save(args) => save(args, snapshots, context).await,
+        SnapshotCommand::Restore(args) => restore(args, &snapshots, context).await,
+        SnapshotCommand::List => list(&snapshots, context),
+        SnapshotCommand::Delete(args) => delete(args, &snapshots, context),
+    }
+}
+
+async fn save(args: OneSnapshotArgs, snapshots: Snapshots, context: &mut Context) -> Result<Exit, CliError> {
+    let name = args.snapshot;
+    if !is_valid_name(&name) {
+        return Err(CliError::usage(format!("\"{name}\" is not a valid snapshot name")).hint(
+            "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
+        ));
+    }
+    let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
+    let earlier = snapshots.path(&name);
+    if let Some(dir) = &earlier {
+        ask(&format!("replace snapshot \"{name}\""), &[all_data_in(dir)], &args.confirm, context)?;
+    }
+    let draft =
+        copy_cluster(snapshots.draft().map_err(interchange_error)?, cluster_dir, &state, context).await?;
+    draft.commit(&name, earlier.is_some()).map_err(interchange_error)?;
+    let saved = SnapshotRow::of(snapshots.open(&name).map_err(interchange_error)?);
+    context.show(&Report::of(vec![saved]))
+}
+
+/// Copies a cluster while no node can change its files.
+async fn copy_cluster(
+    draft: SnapshotDraft,
+    cluster_dir: ClusterDir,
+    state: &State,
+    context: &mut Context,
+) -> Result<SnapshotDraft, CliError> {
+    let lock = cluster_dir.lock().map_err(|error| {
+        CliError::failed(format!("cannot lock {}", cluster_dir.dir().display())).caused_by(error)
+    })?;
+    let mut frozen = None;
+    if lock.is_none() {
+        warn_of_members(&cluster_dir, state, context).await;
+        frozen = Some(remote(&cluster_dir, context).freeze().await.map_err(remote_error)?);
+    }
+    let draft = with_progress(context, move |transfer| draft.copy(&cluster_dir, transfer)).await?;
+    if let Some(frozen) = frozen
+        && !frozen.thaw().await.map_err(remote_error)?
+    {
+        return Err(CliError::failed("did not save the snapshot: a node started or ended during the copy")
+            .hint("repeat the command"));
+    }
+    Ok(draft)
+}
+
+/// Warns of groups whose members would delay the first rebalance in every cluster from the snapshot.
+async fn warn_of_members(cluster_dir: &ClusterDir, state: &State, context: &mut Context) {
+    let listed = async {
+        let client = Client::connect(admin_options(cluster_dir, state).ok()?).await.ok()?;
+        client.list_groups().await.ok()
+    };
+    // The snapshot is valid without the answer.
+    let Ok(Some((mut groups, _))) = tokio::time::timeout(GROUPS_TIMEOUT, listed).await else { return };
+    groups.retain(|group| !matches!(group.state.as_deref(), None | Some("Empty" | "Dead")));
+    if let Some(first) = groups.first() {
+        context.note(&format!(
+            "warning: the snapshot has the members of {} (such as \"{}\"); after a restore, new members wait until \
+             their sessions expire",
+            counted(groups.len(), "group"),
+            first.id
+        ));
+    }
+}
+
+async fn restore(
+    args: OneSnapshotArgs,
+    snapshots: &Snapshots,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let name = args.name.name(context)?;
+    let cluster_dir = cluster_directory(context, &name)?;
+    snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;
+    let running = cluster_dir.state().ok().flatten().filter(|_| cluster_dir.is_running());
+    if running.as_ref().is_some_and(|state| state.ephemeral) {
+        let error =
+            CliError::failed(format!("cannot restore cluster \"{name}\": it is deleted when it stops"));
+        return Err(
+            error.hint(format!("start it with --snapshot {}, or choose another --name", args.snapshot))
+        );
+    }
+    let exists = cluster_dir.holds_state();
+    if exists {
+        let action = format!("replace cluster \"{name}\" by snapshot \"{}\"", args.snapshot);
+        ask(&action, &[all_data_in(cluster_dir.dir())], &args.confirm, context)?;
+    }
+    let mut shape = ShapeArgs { snapshot: Some(args.snapshot), ..ShapeArgs::default() };
+    if let Some(state) = running {
+        remote(&cluster_dir, context).down().await.map_err(remote_error)?;
+        wait_until_gone(&cluster_dir, &name).await?;
+        (shape.listen, shape.advertise) = (state.listen, state.advertise);
+    }
+    let name = NameArgs { name: Some(name) };
+    up::run(UpArgs { name, shape, fresh: exists, detach: true, ..UpArgs::default() }, context).await
+}
+
+fn list(snapshots: &Snapshots, context: &mut Context) -> Result<Exit, CliError> {
+    let mut report = Report::default();
+    for name in snapshots.names().map_err(interchange_error)? {
+        match snapshots.open(&name) {
+            Ok(snapshot) => report.items.push(SnapshotRow::of(snapshot)),
+            Err(error) => report.failures.push(Failure::new("UNREADABLE", name, error.to_string())),
+        }
+    }
+    context.show(&report)
+}
+
+fn delete(
+    mut args: DeleteSnapshotArgs,
+    snapshots: &Snapshots,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    args.snapshots.sort();
+    args.snapshots.dedup();
+    let losses = args.snapshots.iter().map(|name| snapshots.existing(name).map(|dir| all_data_in(&dir)));
+    let losses = losses.collect::<Result<Vec<_>, _>>().map_err(interchange_error)?;
+    ask(&format!("delete {}", counted(losses.len(), "snapshot")), &losses, &args.confirm, context)?;
+    let mut report = Report::default();
+    for name in args.snapshots {
+        match snapshots.delete(&name) {
+            Ok(()) => report.items.push(DeletedSnapshot { name }),
+            Err(error) => report.failures.push(Failure::new("NOT_POSSIBLE", name, error.to_string())),
+        }
+    }
+    context.show(&report)
+}
+
+fn all_data_in(dir: &Path) -> String {
+    format!("all data in {}", dir.display())
+}
+
+fn ask(action: &str, effects: &[String], args: &ConfirmArgs, context: &mut Context) -> Result<(), CliError> {
+    let without_person = "repeat with --yes";
+    confirm(
+        context,
+        &Question { action, effects, cluster_id: None, type_to_agree: None, without_person },
+        args.yes,
+    )
+}

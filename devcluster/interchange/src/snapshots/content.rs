@@ -1,0 +1,177 @@
+//! Content of one snapshot: copies it from a cluster, and into a new one.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
+use kr_metadata::ResourceType;
+use kr_wire::metadata_records::ConfigRecord;
+use serde::{Deserialize, Serialize};
+
+use crate::copy::{LogDir, Transfer, copy_log_dirs, write_file};
+use crate::detach::{DetachedLog, identify, machine_configs};
+use crate::error::InterchangeError;
+use crate::metadata_log::MetadataLog;
+
+const INFO_FILE: &str = "snapshot.json";
+const FORMAT: u32 = 1;
+
+/// Dynamic configs with the ports of the original brokers.
+const ADDRESS_CONFIGS: [&str; 2] = ["advertised.listeners", "listeners"];
+
+/// Description of a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SnapshotInfo {
+    version: u32,
+    /// Time of the copy, in milliseconds since 1970.
+    pub saved_ms: i64,
+    /// Number of topics, without Kafka's internal ones.
+    pub topics: usize,
+    /// Size of all log directories in bytes.
+    pub size_bytes: u64,
+    /// Directory of the original cluster, which its dynamic configs may name.
+    origin: PathBuf,
+}
+
+/// Snapshot that can be read. It is neither deleted nor replaced while this value lives.
+#[derive(Debug)]
+pub struct Snapshot {
+    /// Its name.
+    pub name: String,
+    /// Its directory.
+    pub dir: PathBuf,
+    /// Its description.
+    pub info: SnapshotInfo,
+    /// Nodes and settings of the original cluster.
+    pub state: State,
+    _lock: File,
+}
+
+impl Snapshot {
+    pub(super) fn read(name: &str, dir: PathBuf, lock: File) -> Result<Self, InterchangeError> {
+        let unusable = |why: &dyn std::fmt::Display| unusable(name, why);
+        let text =
+            fs::read(dir.join(INFO_FILE)).map_err(|error| unusable(&format!("{INFO_FILE}: {error}")))?;
+        let info: SnapshotInfo = serde_json::from_slice(&text).map_err(|error| unusable(&error))?;
+        if info.version > FORMAT {
+            return Err(unusable(&"a newer version of kr wrote it"));
+        }
+        let state = State::read(&dir).map_err(|error| unusable(&error))?;
+        let state = state.ok_or_else(|| unusable(&"the file with its nodes is missing"))?;
+        Ok(Self { name: name.to_owned(), dir, info, state, _lock: lock })
+    }
+
+    /// Checks that no file was removed or changed in size.
+    ///
+    /// # Errors
+    /// Fails if the snapshot is damaged.
+    pub fn verify(&self) -> Result<(), InterchangeError> {
+        let size = size(&self.state, &self.dir)?;
+        if size == self.info.size_bytes {
+            return Ok(());
+        }
+        Err(unusable(&self.name, &format!("its files have {size} bytes instead of {}", self.info.size_bytes)))
+    }
+
+    /// Locks the cluster of `spec` below `root`, and reserves its ports.
+    ///
+    /// # Errors
+    /// Fails if the cluster exists or runs, or an option does not fit the snapshot.
+    pub async fn begin_restore(&self, root: &Path, spec: &Spec) -> Result<Adoption, InterchangeError> {
+        Ok(Adoption::begin_copy(root, spec, &self.state, &self.dir).await?)
+    }
+
+    /// Copies the data for a cluster. Its metadata has none of the addresses of the original.
+    ///
+    /// # Errors
+    /// Fails if the snapshot is damaged, or a file cannot be copied. A cluster that would be replaced is unchanged.
+    pub fn restore(&self, adoption: &Adoption, transfer: &Transfer) -> Result<(), InterchangeError> {
+        self.verify()?;
+        let log =
+            metadata(&self.state, &self.dir)?.ok_or_else(|| unusable(&self.name, &"it has no metadata"))?;
+        let mut dirs = Vec::new();
+        for node in &self.state.nodes {
+            let sources = node.log_dir_names(self.state.log_dirs).into_iter().map(|name| self.dir.join(name));
+            for (source, target) in sources.zip(adoption.log_dirs(node)).filter(|(source, _)| source.exists())
+            {
+                dirs.push((node, LogDir::list(&source)?, target));
+            }
+        }
+        copy_log_dirs(
+            &dirs.iter().map(|(_, dir, target)| (dir, target.clone())).collect::<Vec<_>>(),
+            transfer,
+        )?;
+        dirs.iter().try_for_each(|(node, _, target)| identify(adoption.state(), node, target).map(drop))?;
+
+        let mut detached = DetachedLog::new(&log, adoption.state());
+        // The copy runs on the same machine, so these configs stay, with the paths of its own directory.
+        let (old, new) = (self.info.origin.join(""), adoption.dir().join(""));
+        let kept = machine_configs(&log.image).filter(|(_, key, _)| !ADDRESS_CONFIGS.contains(&key.as_str()));
+        detached.append(kept.map(|(broker, key, value)| {
+            let value = Some(value.replace(&*old.to_string_lossy(), &new.to_string_lossy()));
+            let resource_type = ResourceType::Broker.to_wire();
+            ConfigRecord { resource_type, resource_name: broker.to_owned(), name: key.clone(), value }.into()
+        }));
+        detached.write(|node| adoption.log_dirs(node).remove(0))
+    }
+}
+
+/// Copies the files of a cluster that is stopped or frozen. Returns its state.
+pub(super) fn copy_cluster(
+    cluster_dir: &ClusterDir,
+    target: &Path,
+    transfer: &Transfer,
+) -> Result<State, InterchangeError> {
+    let state = cluster_dir.state().ok().flatten().ok_or_else(|| {
+        let reason = format!("cannot read the state of cluster \"{}\"", cluster_dir.name());
+        InterchangeError::refused(reason, "check it with `kr dev list`")
+    })?;
+    let dirs = log_dirs(&state, cluster_dir.dir())?;
+    let pairs = dirs.iter().map(|dir| (dir, target.join(dir.path.file_name().unwrap_or_default())));
+    copy_log_dirs(&pairs.collect::<Vec<_>>(), transfer)?;
+    copy_security(&state, cluster_dir.dir(), target)?;
+    Ok(state)
+}
+
+/// Completes the copy of a cluster in `dir` with its state and description.
+pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<(), InterchangeError> {
+    let log = metadata(&state, dir)?.ok_or_else(|| {
+        let hint = format!("start it once with `kr dev up --name {}`", state.name);
+        InterchangeError::refused(format!("cluster \"{}\" has no metadata", state.name), hint)
+    })?;
+    (state.has_dynamic_quorum, state.pid) = (log.has_dynamic_quorum, None);
+    state.write(dir).map_err(InterchangeError::at("write", dir))?;
+    let info = SnapshotInfo {
+        version: FORMAT,
+        saved_ms: SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64),
+        topics: log.image.topics().filter(|topic| !topic.name.starts_with("__")).count(),
+        size_bytes: size(&state, dir)?,
+        origin: origin.to_owned(),
+    };
+    let text =
+        serde_json::to_vec_pretty(&info).map_err(|error| InterchangeError::at("write", dir)(error.into()))?;
+    write_file(&dir.join(INFO_FILE), text)
+}
+
+/// Lists the log directories of all nodes. One is missing after a simulated disk failure.
+fn log_dirs(state: &State, dir: &Path) -> Result<Vec<LogDir>, InterchangeError> {
+    let paths =
+        state.nodes.iter().flat_map(|node| node.log_dir_names(state.log_dirs)).map(|name| dir.join(name));
+    paths.filter(|path| path.exists()).map(|path| LogDir::list(&path)?.with_metadata_log()).collect()
+}
+
+fn size(state: &State, dir: &Path) -> Result<u64, InterchangeError> {
+    Ok(log_dirs(state, dir)?.iter().map(LogDir::size).sum())
+}
+
+fn metadata(state: &State, dir: &Path) -> Result<Option<MetadataLog>, InterchangeError> {
+    let dirs: Vec<PathBuf> = state.nodes.iter().map(|node| dir.join(node.dir_name())).collect();
+    let log = MetadataLog::most_complete(dirs.iter().map(PathBuf::as_path))?;
+    Ok(log.filter(|log| log.image.metadata_version().is_some()))
+}
+
+fn unusable(name: &str, why: &dyn std::fmt::Display) -> InterchangeError {
+    let hint = format!("save it again, or remove it with `kr dev snapshot delete {name}`");
+    InterchangeError::refused(format!("cannot use snapshot \"{name}\": {why}"), hint)
+}

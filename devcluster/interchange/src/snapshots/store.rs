@@ -1,0 +1,194 @@
+//! Directory of all snapshots: finds, adds, replaces and deletes them, also while other processes do the same.
+//!
+//! Readers hold a shared lock on the directory, and a process that changes names holds an exclusive one. Entries that
+//! begin with a dot are not snapshots: `.NAME.old` is one that is being replaced, and `.ID.tmp` is unfinished work.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use kr_devcluster::{ClusterDir, State, is_valid_name};
+use kr_log::{Disk, RealDisk};
+
+use super::content::{self, Snapshot};
+use crate::copy::{Transfer, create_dir};
+use crate::error::InterchangeError;
+
+/// Snapshots of a user.
+#[derive(Clone, Debug)]
+pub struct Snapshots {
+    dir: PathBuf,
+}
+
+/// Snapshot that has no name yet. Dropping it deletes its files.
+#[derive(Debug)]
+pub struct SnapshotDraft {
+    snapshots: Snapshots,
+    dir: PathBuf,
+    /// State and directory of the cluster, once it is copied.
+    origin: Option<(State, PathBuf)>,
+    /// Shows other processes that the directory is not left over.
+    _lock: File,
+}
+
+impl Snapshots {
+    /// Returns the snapshots below the user's data directory.
+    pub fn of(root: &Path) -> Self {
+        Self { dir: root.join("snapshots") }
+    }
+
+    /// Returns the names of all snapshots, in order.
+    ///
+    /// # Errors
+    /// Fails if the directory cannot be read.
+    pub fn names(&self) -> Result<Vec<String>, InterchangeError> {
+        let name = |entry: String| {
+            entry
+                .strip_prefix('.')
+                .and_then(|rest| rest.strip_suffix(".old"))
+                .map_or(entry.clone(), str::to_owned)
+        };
+        let mut names: Vec<String> = self.entries()?.into_iter().map(name).collect();
+        names.retain(|name| self.path(name).is_some());
+        names.sort();
+        names.dedup();
+        Ok(names)
+    }
+
+    /// Returns the directory of a snapshot, if it exists. A replacement that was interrupted leaves the old content.
+    pub fn path(&self, name: &str) -> Option<PathBuf> {
+        [self.dir.join(name), self.old(name)].into_iter().find(|dir| is_valid_name(name) && dir.is_dir())
+    }
+
+    /// Opens a snapshot.
+    ///
+    /// # Errors
+    /// Fails if it does not exist, or cannot be read.
+    pub fn open(&self, name: &str) -> Result<Snapshot, InterchangeError> {
+        self.existing(name)?;
+        let lock = self.lock(File::lock_shared)?;
+        Snapshot::read(name, self.existing(name)?, lock)
+    }
+
+    /// Like [`Snapshots::path`].
+    ///
+    /// # Errors
+    /// Fails if the snapshot does not exist.
+    pub fn existing(&self, name: &str) -> Result<PathBuf, InterchangeError> {
+        self.path(name).ok_or_else(|| {
+            let hint =
+                "list the snapshots with `kr dev snapshot list`, or create one with `kr dev snapshot save`";
+            InterchangeError::refused(format!("there is no snapshot \"{name}\""), hint)
+        })
+    }
+
+    /// Begins a snapshot, and deletes what killed processes have left.
+    ///
+    /// # Errors
+    /// Fails if the directory cannot be written.
+    pub fn draft(&self) -> Result<SnapshotDraft, InterchangeError> {
+        create_dir(&self.dir)?;
+        let _names = self.lock(File::lock)?;
+        for entry in self.entries()?.iter().filter(|entry| entry.starts_with('.') && entry.ends_with(".tmp"))
+        {
+            let path = self.dir.join(entry);
+            if File::open(&path).is_ok_and(|dir| dir.try_lock().is_ok()) {
+                // The next snapshot tries again.
+                let _ = fs::remove_dir_all(path);
+            }
+        }
+        let dir = self.temporary();
+        create_dir(&dir)?;
+        let lock = File::open(&dir).and_then(|file| file.lock().map(|()| file));
+        let lock = lock.map_err(InterchangeError::at("lock", &dir))?;
+        Ok(SnapshotDraft { snapshots: self.clone(), dir, origin: None, _lock: lock })
+    }
+
+    /// Deletes a snapshot, after the restores that are reading snapshots. Clusters that began with it keep their data.
+    ///
+    /// # Errors
+    /// Fails if it does not exist, or cannot be deleted.
+    pub fn delete(&self, name: &str) -> Result<(), InterchangeError> {
+        self.existing(name)?;
+        let _names = self.lock(File::lock)?;
+        self.discard(&self.old(name))?;
+        self.discard(&self.dir.join(name))
+    }
+
+    /// Deletes a directory if it exists. It loses its name first, so no part of it remains as a snapshot.
+    fn discard(&self, dir: &Path) -> Result<(), InterchangeError> {
+        let trash = self.temporary();
+        match fs::rename(dir, &trash) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            renamed => {
+                renamed.and_then(|()| fs::remove_dir_all(trash)).map_err(InterchangeError::at("delete", dir))
+            }
+        }
+    }
+
+    fn entries(&self) -> Result<Vec<String>, InterchangeError> {
+        match fs::read_dir(&self.dir) {
+            Ok(entries) => {
+                Ok(entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect())
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            Err(error) => Err(InterchangeError::at("read", &self.dir)(error)),
+        }
+    }
+
+    fn lock(&self, take: fn(&File) -> io::Result<()>) -> Result<File, InterchangeError> {
+        let lock = File::open(&self.dir).and_then(|file| take(&file).map(|()| file));
+        lock.map_err(InterchangeError::at("lock", &self.dir))
+    }
+
+    fn old(&self, name: &str) -> PathBuf {
+        self.dir.join(format!(".{name}.old"))
+    }
+
+    fn temporary(&self) -> PathBuf {
+        self.dir.join(format!(".{:016x}.tmp", rand::random::<u64>()))
+    }
+}
+
+impl SnapshotDraft {
+    /// Copies a cluster. The caller holds its lock, or has frozen it.
+    ///
+    /// # Errors
+    /// Fails if a file cannot be copied.
+    pub fn copy(mut self, cluster_dir: &ClusterDir, transfer: &Transfer) -> Result<Self, InterchangeError> {
+        self.origin =
+            Some((content::copy_cluster(cluster_dir, &self.dir, transfer)?, cluster_dir.dir().to_owned()));
+        Ok(self)
+    }
+
+    /// Makes the copy durable and gives it a valid name. With `replaces`, it takes the place of a snapshot with this name.
+    ///
+    /// # Errors
+    /// Fails if the name is taken, or the directory cannot be written.
+    pub fn commit(mut self, name: &str, replaces: bool) -> Result<(), InterchangeError> {
+        let (state, origin) = self.origin.take().expect("the cluster is copied first");
+        content::describe(state, &origin, &self.dir)?;
+        let (snapshots, disk) = (&self.snapshots, RealDisk::default());
+        disk.sync_all(&self.dir).map_err(InterchangeError::at("write", &self.dir))?;
+        let _names = snapshots.lock(File::lock)?;
+        if !replaces && snapshots.path(name).is_some() {
+            let reason = format!("another process has just saved a snapshot \"{name}\"");
+            return Err(InterchangeError::refused(reason, "choose another name"));
+        }
+        let (target, old) = (snapshots.dir.join(name), snapshots.old(name));
+        let failed = InterchangeError::at("write", &target);
+        if target.exists() {
+            snapshots.discard(&old)?;
+            fs::rename(&target, &old).map_err(&failed)?;
+        }
+        fs::rename(&self.dir, &target).and_then(|()| disk.sync_dir(&snapshots.dir)).map_err(failed)?;
+        snapshots.discard(&old)
+    }
+}
+
+impl Drop for SnapshotDraft {
+    fn drop(&mut self) {
+        // After a commit, there is nothing to delete.
+        let _ = fs::remove_dir_all(&self.dir);
+    }
+}
