@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use clap::FromArgMatches;
 use kr_client::Options;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
+use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::act::{Command, CommandInput, CommandResult, Fault};
 use kr_tui::model::lab::Node;
@@ -34,6 +35,8 @@ pub struct CommandRunner {
     pub environment: Environment,
     /// Connection options, with secrets.
     pub client: Options,
+    /// Schema registry, with secrets.
+    pub registry: ConfiguredRegistry,
     /// Supervisor of a development cluster.
     pub supervisor: Option<Remote>,
 }
@@ -62,6 +65,10 @@ impl kr_tui::command_runner::CommandRunner for CommandRunner {
         let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
         let status = runtime.block_on(remote.status()).map_err(|error| error.to_string())?;
         Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
+    }
+
+    fn registry(&self) -> ConfiguredRegistry {
+        self.registry.clone()
     }
 }
 

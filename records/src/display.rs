@@ -1,17 +1,18 @@
 //! Converts the bytes of a record to the text that `kr tui` shows and copies.
 //!
-//! [`contents`] is the only place that decides what the bytes of a key or value mean. The other functions format its
+//! [`FoundRecord::contents`] is the only place that decides what the bytes of a key or value mean. The other functions format its
 //! result. The text is not escaped for a terminal.
 
 use std::borrow::Cow;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kr_client::RecordRef;
+use kr_client::ConsumedRecord;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use crate::decode;
+use crate::schemas::{DecodedRecord, RecordField};
 
 /// Maximum number of bytes in a preview.
 const PREVIEW_BYTES: usize = 400;
@@ -49,6 +50,8 @@ pub enum TokenKind {
     Literal,
     /// Brackets, separators, indentation, and the offsets of a hex dump.
     Punctuation,
+    /// Reason why the content is not decoded.
+    Problem,
 }
 
 /// Line of formatted text.
@@ -65,15 +68,42 @@ pub struct Formatted {
     pub is_cut: bool,
 }
 
-/// Returns key and value of a record. Those of Kafka's internal topics are decoded.
-pub fn contents<'a>(record: &RecordRef<'a>) -> (Content<'a>, Content<'a>) {
-    let decoded = |value: Value| match value {
-        Value::Null => Content::Null,
-        value => Content::Text(value.to_string().into()),
-    };
-    match decode::fields(record) {
-        Some((key, value)) => (decoded(key), decoded(value)),
-        None => (Content::of(record.key), Content::of(record.value)),
+/// Record that a search has found, with its decoded key and value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundRecord {
+    /// Record as it is stored.
+    pub stored: ConsumedRecord,
+    /// Results of its schemas.
+    pub decoded: DecodedRecord,
+}
+
+impl From<ConsumedRecord> for FoundRecord {
+    fn from(stored: ConsumedRecord) -> Self {
+        Self { stored, decoded: DecodedRecord::default() }
+    }
+}
+
+impl std::ops::Deref for FoundRecord {
+    type Target = ConsumedRecord;
+
+    fn deref(&self) -> &ConsumedRecord {
+        &self.stored
+    }
+}
+
+impl FoundRecord {
+    /// Returns key and value. Those with a schema, and those of Kafka's internal topics, are JSON.
+    pub fn contents(&self) -> (Content<'_>, Content<'_>) {
+        let record = self.stored.borrow();
+        let internal = |value: Value| match value {
+            Value::Null => Content::Null,
+            value => Content::Text(value.to_string().into()),
+        };
+        let content = |field: RecordField| Content::of(self.decoded[field].json().or(field.of(&record)));
+        match decode::fields(&record) {
+            Some((key, value)) => (internal(key), internal(value)),
+            None => (content(RecordField::Key), content(RecordField::Value)),
+        }
     }
 }
 

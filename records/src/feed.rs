@@ -9,6 +9,7 @@ use kr_client::{BoxFuture, Client, NewRecord, Producer};
 use crate::deliveries::{Deliveries, FailedRecord, RecordFailure, RecordSize};
 use crate::input::{BadInput, InputBatches, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding, Unreadable};
 use crate::rate::RateLimiter;
+use crate::schemas::{EncodeError, RecordEncoder};
 
 /// Maximum number of pending records.
 const MAX_PENDING: usize = 20_000;
@@ -38,6 +39,14 @@ pub enum FeedError {
         /// Message for the user.
         reason: String,
     },
+    /// A key or value cannot be encoded with its schema.
+    #[error("cannot produce {origin}: {error}")]
+    Unencoded {
+        /// Position in the input.
+        origin: Origin,
+        /// Reason.
+        error: Box<EncodeError>,
+    },
     /// The producer has stopped.
     #[error(transparent)]
     Producer(#[from] kr_client::Error),
@@ -47,6 +56,8 @@ pub enum FeedError {
 pub struct RecordFeed {
     /// Producer of all records.
     pub producer: Producer,
+    /// Encoder of keys and values with schemas.
+    pub encoder: RecordEncoder,
     /// Size limits of the topics.
     pub limits: SizeLimits,
     /// Rate limit.
@@ -72,7 +83,12 @@ impl RecordFeed {
                 for input in batch? {
                     let origin = input.origin;
                     match input.record {
-                        Ok(record) => {
+                        Ok(mut record) => {
+                            if self.encoder.applies_to(&input.marks)
+                                && let Err(error) = self.encoder.encode(&mut record, &input.marks).await
+                            {
+                                return Err(FeedError::Unencoded { origin, error: Box::new(error) });
+                            }
                             if let Some(encoding) = input.encoding {
                                 on_encoding(&origin, encoding);
                             }

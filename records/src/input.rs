@@ -19,6 +19,7 @@ use tokio::sync::mpsc;
 
 use crate::format::read::{Found, RecordReader};
 use crate::recipe::Recipe;
+use crate::schemas::FieldMarks;
 
 pub use origins::Origins;
 
@@ -89,6 +90,8 @@ pub struct Input {
     pub origin: Origin,
     /// Record, or the reason why the input is invalid.
     pub record: Result<NewRecord, BadInput>,
+    /// Notes of a JSON line on the schemas of key and value.
+    pub marks: FieldMarks,
     /// Present for the first record of a text that does not look like UTF-8.
     pub encoding: Option<OtherEncoding>,
 }
@@ -161,6 +164,8 @@ fn is_text(cut: &Cut, recipe: &Recipe) -> bool {
         Cut::Delimiter(_) => !recipe.is_binary,
     }
 }
+
+type Parsed = (NewRecord, FieldMarks);
 
 type Batches = mpsc::Sender<Result<Vec<Input>, Unreadable>>;
 
@@ -301,9 +306,12 @@ impl Splitter<'_> {
         }
     }
 
-    fn input(&self, record: Result<NewRecord, BadInput>, encoding: Option<OtherEncoding>) -> Input {
+    fn input(&self, parsed: Result<Parsed, BadInput>, encoding: Option<OtherEncoding>) -> Input {
         let origin = Origin { unit: unit_name(self.cut), number: self.number, file: self.file.clone() };
-        Input { origin, record, encoding }
+        match parsed {
+            Ok((record, marks)) => Input { origin, record: Ok(record), marks, encoding },
+            Err(error) => Input { origin, record: Err(error), marks: FieldMarks::default(), encoding },
+        }
     }
 
     /// Checks the input of a record, including its delimiter, unless an earlier one was already conspicuous.
@@ -356,7 +364,7 @@ impl Splitter<'_> {
     }
 
     /// Splits off a record or a blank line, and returns its length in bytes.
-    fn cut(&mut self, is_all: bool) -> Option<(Option<Result<NewRecord, String>>, usize)> {
+    fn cut(&mut self, is_all: bool) -> Option<(Option<Result<Parsed, String>>, usize)> {
         let rest = &self.buffer[self.start..];
         let mut copy = |bytes: &[u8]| {
             self.copies.extend_from_slice(bytes);

@@ -7,7 +7,10 @@
 //! JSON is embedded unchanged as `{"json": ...}`. Null stands for a missing key, a tombstone, or a header without a
 //! value. When reading, `offset` and `timestamp_type` are ignored, and `topic` is used only if none was specified. The
 //! field names of kcat (`payload`, `ts`, `tstype`, `broker`) are accepted as well.
+//!
+//! Data with a schema is `{"json": ..., "schema": {"id": 7}}`, or `{"base64": "..", "error": ".."}` if it cannot be decoded.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
@@ -15,16 +18,19 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use kr_client::{Header, NewRecord, RecordRef};
+use kr_schema::SchemaId;
 use kr_wire::batch::TimestampType;
 use kr_wire::ids::PartitionId;
 use serde::de::{self, MapAccess, Visitor};
-use serde::ser::{SerializeMap, SerializeSeq, SerializeStruct};
+use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::value::RawValue;
 
 use kr_text::escape::is_unsafe;
 use kr_text::json;
 use kr_text::whole::Whole;
+
+use crate::schemas::{Decoded, DecodedRecord, FieldMark, FieldMarks, Fields, Outcome};
 
 /// Selection of the fields to write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,9 +43,106 @@ pub struct JsonStyle {
     pub headers_only: bool,
 }
 
-/// Formats a record as one line.
-pub fn write(record: &RecordRef<'_>, style: JsonStyle) -> serde_json::Result<Vec<u8>> {
-    json::line(&Out { record, style })
+impl JsonStyle {
+    /// Returns the fields that a line contains.
+    pub fn fields(self) -> Fields<bool> {
+        Fields { key: !self.headers_only, value: !self.headers_only && !self.no_value }
+    }
+}
+
+/// Appends a record as one line. The line is built piece by piece, so that decoded JSON is not parsed again.
+pub fn write(
+    out: &mut Vec<u8>,
+    record: &RecordRef<'_>,
+    decoded: &DecodedRecord,
+    style: JsonStyle,
+) -> serde_json::Result<()> {
+    let start = out.len();
+    field(out, r#"{"topic":"#, &&**record.topic)?;
+    field(out, r#","partition":"#, &record.partition.0)?;
+    field(out, r#","offset":"#, &record.offset.0)?;
+    field(out, r#","timestamp":"#, &record.timestamp_ms)?;
+    out.extend_from_slice(match record.timestamp_type() {
+        TimestampType::CreateTime => br#","timestamp_type":"create""#,
+        TimestampType::LogAppendTime => br#","timestamp_type":"log_append""#,
+    });
+    let data = |bytes| DataOut { bytes, embeds_json: style.embeds_json };
+    if style.fields().key {
+        data_field(out, r#","key":"#, record.key.map(data), &decoded.key)?;
+    }
+    if style.fields().value {
+        data_field(out, r#","value":"#, record.value.map(data), &decoded.value)?;
+    }
+    field(out, r#","headers":"#, &HeadersOut(record))?;
+    json::escape_from(out, start);
+    out.extend_from_slice(b"}\n");
+    Ok(())
+}
+
+fn field(out: &mut Vec<u8>, prefix: &str, value: &impl Serialize) -> serde_json::Result<()> {
+    out.extend_from_slice(prefix.as_bytes());
+    serde_json::to_writer(out, value)
+}
+
+fn data_field(
+    out: &mut Vec<u8>,
+    prefix: &str,
+    stored: Option<DataOut<'_>>,
+    decoded: &Decoded,
+) -> serde_json::Result<()> {
+    let Some(text) = decoded.text() else { return field(out, prefix, &stored) };
+    out.extend_from_slice(prefix.as_bytes());
+    let Outcome::Json { id, message, style } = &decoded.outcome else {
+        out.extend_from_slice(text);
+        return Ok(());
+    };
+    out.extend_from_slice(br#"{"json":"#);
+    out.extend_from_slice(text);
+    let (id, guid) = match id {
+        Some(SchemaId::Number(id)) => (Some(*id), None),
+        guid => (None, guid.map(|guid| guid.to_string())),
+    };
+    let standard = *style == kr_schema::JsonStyle::Standard;
+    field(
+        out,
+        r#","schema":"#,
+        &SchemaNote { id, guid, message: message.name().map(Cow::Borrowed), standard },
+    )?;
+    out.push(b'}');
+    Ok(())
+}
+
+/// Schema of decoded data.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SchemaNote<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    guid: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<Cow<'a, str>>,
+    /// True for the JSON encoding of the format itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    standard: bool,
+}
+
+impl SchemaNote<'_> {
+    fn into_mark(self) -> Result<FieldMark, String> {
+        let guid = self
+            .guid
+            .map(|guid| guid.parse().map_err(|_| format!("`guid` is invalid: {guid}")))
+            .transpose()?;
+        Ok(FieldMark::Decoded {
+            id: guid.map(SchemaId::Guid).or(self.id.map(SchemaId::Number)),
+            message: self.message.map(Cow::into_owned),
+            style: if self.standard {
+                kr_schema::JsonStyle::Standard
+            } else {
+                kr_schema::JsonStyle::Readable
+            },
+        })
+    }
 }
 
 /// Converts bytes to a string, or to an object with their base64 form.
@@ -47,37 +150,6 @@ pub fn data(bytes: &[u8]) -> serde_json::Value {
     match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
         Err(_) => serde_json::json!({ "base64": STANDARD.encode(bytes) }),
-    }
-}
-
-/// Record to serialize.
-struct Out<'a> {
-    record: &'a RecordRef<'a>,
-    style: JsonStyle,
-}
-
-impl Serialize for Out<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { record, style } = self;
-        let data = |bytes| DataOut { bytes, embeds_json: style.embeds_json };
-        let mut line = serializer.serialize_struct("record", 8)?;
-        line.serialize_field("topic", &**record.topic)?;
-        line.serialize_field("partition", &record.partition.0)?;
-        line.serialize_field("offset", &record.offset.0)?;
-        line.serialize_field("timestamp", &record.timestamp_ms)?;
-        let timestamp_type = match record.timestamp_type() {
-            TimestampType::CreateTime => "create",
-            TimestampType::LogAppendTime => "log_append",
-        };
-        line.serialize_field("timestamp_type", timestamp_type)?;
-        if !style.headers_only {
-            line.serialize_field("key", &record.key.map(data))?;
-            if !style.no_value {
-                line.serialize_field("value", &record.value.map(data))?;
-            }
-        }
-        line.serialize_field("headers", &HeadersOut(record))?;
-        line.end()
     }
 }
 
@@ -128,9 +200,9 @@ impl Serialize for DataOut<'_> {
     }
 }
 
-/// Deserialized bytes.
+/// Deserialized bytes, and the note on their schema.
 #[derive(Debug)]
-struct DataIn(Vec<u8>);
+struct DataIn(Vec<u8>, Option<Box<FieldMark>>);
 
 impl<'de> Deserialize<'de> for DataIn {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -148,28 +220,37 @@ impl<'de> Visitor<'de> for DataVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<DataIn, E> {
-        Ok(DataIn(text.as_bytes().to_vec()))
+        Ok(DataIn(text.as_bytes().to_vec(), None))
     }
 
     fn visit_string<E: de::Error>(self, text: String) -> Result<DataIn, E> {
-        Ok(DataIn(text.into_bytes()))
+        Ok(DataIn(text.into_bytes(), None))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DataIn, A::Error> {
-        let form: Option<String> = map.next_key()?;
-        let data = match form.as_deref() {
-            Some("base64") => {
-                let text: String = map.next_value()?;
-                let wrong = |error| de::Error::custom(format!("`base64` is invalid: {error}"));
-                STANDARD.decode(&text).map_err(wrong)?
+        let missing = || de::Error::custom("the object must have the field `base64` or `json`");
+        let (mut data, mut mark) = (None, None);
+        while let Some(name) = map.next_key::<String>()? {
+            match name.as_str() {
+                "base64" if data.is_none() => {
+                    let text: String = map.next_value()?;
+                    let wrong = |error| de::Error::custom(format!("`base64` is invalid: {error}"));
+                    data = Some(STANDARD.decode(&text).map_err(wrong)?);
+                }
+                "json" if data.is_none() => {
+                    data = Some(map.next_value::<Box<RawValue>>()?.get().as_bytes().to_vec())
+                }
+                "schema" if mark.is_none() => {
+                    mark = Some(map.next_value::<SchemaNote<'_>>()?.into_mark().map_err(de::Error::custom)?);
+                }
+                "error" if mark.is_none() => {
+                    mark = map.next_value::<String>().map(|_| Some(FieldMark::Undecoded))?
+                }
+                _ if data.is_none() => return Err(missing()),
+                other => return Err(de::Error::custom(format!("unexpected field `{other}`"))),
             }
-            Some("json") => map.next_value::<Box<RawValue>>()?.get().as_bytes().to_vec(),
-            _ => return Err(de::Error::custom("the object must have the field `base64` or `json`")),
-        };
-        match map.next_key::<String>()? {
-            None => Ok(DataIn(data)),
-            Some(other) => Err(de::Error::custom(format!("unexpected field `{other}`"))),
         }
+        Ok(DataIn(data.ok_or_else(missing)?, mark.map(Box::new)))
     }
 }
 
@@ -246,7 +327,7 @@ impl<'de> Visitor<'de> for HeaderPartVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<HeaderPart, E> {
-        Ok(HeaderPart::Half(Some(DataIn(text.as_bytes().to_vec()))))
+        Ok(HeaderPart::Half(Some(DataIn(text.as_bytes().to_vec(), None))))
     }
 
     fn visit_unit<E: de::Error>(self) -> Result<HeaderPart, E> {
@@ -263,13 +344,14 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<D
 }
 
 /// Parses a record from one line. `topic` takes precedence over the one in the line.
-pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<NewRecord, String> {
-    let line: In = serde_json::from_slice(line).map_err(|error| match line.trim_ascii_start().first() {
-        Some(b'[') => {
-            "it begins a JSON array: write one record per line, for example with `jq -c '.[]'`".to_owned()
-        }
-        _ => error.to_string(),
-    })?;
+pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMarks), String> {
+    let mut line: In =
+        serde_json::from_slice(line).map_err(|error| match line.trim_ascii_start().first() {
+            Some(b'[') => {
+                "it begins a JSON array: write one record per line, for example with `jq -c '.[]'`".to_owned()
+            }
+            _ => error.to_string(),
+        })?;
     let topic = match (topic, line.topic) {
         (Some(topic), _) => Arc::clone(topic),
         (None, Some(topic)) => topic.into(),
@@ -277,21 +359,24 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<NewRecord, String> 
             return Err("no topic: add `topic` to the line, or name one on the command line".to_owned());
         }
     };
-    let value = line.value.ok_or("`value` is missing; use null for a tombstone")?;
+    let mut value = line.value.ok_or("`value` is missing; use null for a tombstone")?;
     let timestamp_ms = line.timestamp.map(|timestamp| timestamp.0);
     if let Some(timestamp) = timestamp_ms.filter(|timestamp| *timestamp < 0) {
         return Err(format!("the timestamp {timestamp} is before 1970"));
     }
     let bytes = |data: DataIn| Bytes::from(data.0);
     let header = |header: HeaderIn| Header { key: bytes(header.key), value: header.value.map(bytes) };
-    Ok(NewRecord {
+    let mark = |data: &mut Option<DataIn>| data.as_mut()?.1.take();
+    let marks = Fields { key: mark(&mut line.key), value: mark(&mut value) };
+    let record = NewRecord {
         topic,
         partition: line.partition.map(|id| PartitionId(id.0)),
         key: line.key.map(bytes),
         value: value.map(bytes),
         headers: line.headers.0.into_iter().map(header).collect(),
         timestamp_ms,
-    })
+    };
+    Ok((record, marks))
 }
 
 #[cfg(test)]
@@ -335,11 +420,11 @@ mod tests {
                 value: value.clone(),
                 headers: headers.clone(),
             };
-            let line = write(&record.borrow(), JsonStyle { embeds_json, ..JsonStyle::default() }).unwrap();
+            let line = written(&record, JsonStyle { embeds_json, ..JsonStyle::default() });
             prop_assert_eq!(line.iter().filter(|byte| **byte == b'\n').count(), 1);
             let text = std::str::from_utf8(&line).unwrap();
             prop_assert!(!text.trim_end_matches('\n').contains(is_unsafe), "{}", text);
-            let back = read(&line, None).unwrap();
+            let (back, _) = read(&line, None).unwrap();
             let expected = NewRecord {
                 topic: "t".into(),
                 partition: Some(PartitionId(3)),
@@ -350,6 +435,12 @@ mod tests {
             };
             prop_assert_eq!(back, expected);
         }
+    }
+
+    fn written(record: &ConsumedRecord, style: JsonStyle) -> Vec<u8> {
+        let mut line = Vec::new();
+        write(&mut line, &record.borrow(), &DecodedRecord::default(), style).unwrap();
+        line
     }
 
     fn line_of(value: &'static [u8], style: JsonStyle) -> String {
@@ -363,7 +454,7 @@ mod tests {
             value: Some(Bytes::from_static(value)),
             headers: Vec::new(),
         };
-        String::from_utf8(write(&record.borrow(), style).unwrap()).unwrap()
+        String::from_utf8(written(&record, style)).unwrap()
     }
 
     #[test]
@@ -388,7 +479,7 @@ mod tests {
     #[test]
     fn json_of_kcat_is_accepted() {
         let line = r#"{"topic":"pv","partition":0,"offset":1,"tstype":"create","ts":5,"broker":1,"headers":["a","1","b",null],"key":"k","payload":"v"}"#;
-        let record = read(line.as_bytes(), None).unwrap();
+        let (record, _) = read(line.as_bytes(), None).unwrap();
         assert_eq!((record.value.as_deref(), record.timestamp_ms), (Some(&b"v"[..]), Some(5)));
         let header = |key: &'static str, value: Option<&'static str>| Header {
             key: Bytes::from_static(key.as_bytes()),

@@ -7,7 +7,8 @@
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`
 //!   and [`decode`] for Kafka's internal topics.
 //! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
-//! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, and [`rate`] implements `--rate`.
+//! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
+//!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
 
 pub mod decode;
 pub mod deliveries;
@@ -23,4 +24,5 @@ pub mod notice;
 pub mod output;
 pub mod rate;
 pub mod recipe;
+pub mod schemas;
 pub mod search;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use kr_client::RecordRef;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::{LogMarks, OpenBatch};
+use kr_schema::SchemaId;
 use kr_wire::ids::Offset;
 
 use crate::decode;
@@ -17,6 +18,7 @@ use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::latest::LatestOffsets;
 use crate::rate::RateLimiter;
+use crate::schemas::{DecodedRecord, Fields, RecordDecoder, RecordField};
 
 /// Buffer size at which the caller must write the text.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -34,6 +36,17 @@ pub enum RecordLayout {
     DecodedJson,
 }
 
+impl RecordLayout {
+    /// Returns the fields that are printed as JSON if they have a schema.
+    fn fields(&self) -> Fields<bool> {
+        match self {
+            Self::Format(writer) => writer.fields(),
+            Self::Json(style) => style.fields(),
+            Self::DecodedText | Self::DecodedJson => Fields::default(),
+        }
+    }
+}
+
 /// Options that select the records to print. The default selects all.
 #[derive(Debug, Default)]
 pub struct RecordSelection {
@@ -48,10 +61,23 @@ pub struct RecordSelection {
 }
 
 impl RecordSelection {
-    /// Returns true if the record matches key and filter.
-    pub fn matches(&self, record: &RecordRef<'_>) -> bool {
-        self.key.as_ref().is_none_or(|key| record.key == Some(key.as_bytes()))
-            && self.filter.as_ref().is_none_or(|filter| filter.holds(record))
+    fn fields(&self) -> Fields<bool> {
+        let of_filter = self.filter.as_ref().map(Filter::fields).unwrap_or_default();
+        of_filter.or(Fields { key: self.key.is_some(), value: false })
+    }
+
+    /// Returns true if the record matches key and filter, or might if it could be decoded.
+    fn matches(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
+        let is_key = |key: &String| {
+            let is_text = |json: &[u8]| serde_json::from_slice::<String>(json).is_ok_and(|text| text == *key);
+            let is_decoded_key =
+                |json: &[u8]| json == key.as_bytes() || (json.starts_with(b"\"") && is_text(json));
+            record.key == Some(key.as_bytes())
+                || decoded.key.failure().is_some()
+                || decoded.key.json().is_some_and(is_decoded_key)
+        };
+        self.key.as_ref().is_none_or(is_key)
+            && self.filter.as_ref().is_none_or(|filter| filter.holds(record, decoded))
     }
 }
 
@@ -69,7 +95,9 @@ pub enum OutputError {
 /// Position in a batch, at which [`RecordOutput::append_batch`] continues.
 pub struct BatchCursor<'a> {
     records: Box<dyn Iterator<Item = Result<RecordRef<'a>, kr_client::Error>> + Send + 'a>,
-    /// Record that waits for the end of a pause.
+    /// Record that waits for its schema.
+    unread: Option<RecordRef<'a>>,
+    /// Selected record that waits for the end of a pause.
     delayed: Option<RecordRef<'a>>,
     partition: &'a TopicPartition,
     marks: LogMarks,
@@ -79,7 +107,14 @@ pub struct BatchCursor<'a> {
 impl<'a> BatchCursor<'a> {
     /// Creates a cursor before the first record of a batch.
     pub fn new(batch: &'a OpenBatch<'_>, partition: &'a TopicPartition, marks: LogMarks) -> Self {
-        Self { records: Box::new(batch.records()), delayed: None, partition, marks, next_offset: None }
+        Self {
+            records: Box::new(batch.records()),
+            unread: None,
+            delayed: None,
+            partition,
+            marks,
+            next_offset: None,
+        }
     }
 
     /// Returns the offset after the last record that was appended or skipped.
@@ -97,6 +132,17 @@ pub enum BatchStop {
     Limit,
     /// More records may follow. Write the text, wait for this time, and continue with the same cursor.
     Pause(Duration),
+    /// The next record needs a schema. Load it with the decoder, and continue with the same cursor.
+    Schema((RecordField, SchemaId)),
+}
+
+/// Printed records with a key or value that could not be decoded.
+#[derive(Debug, Default)]
+pub struct Undecoded {
+    /// Number of records.
+    pub count: u64,
+    /// Position of the first one, and the reason.
+    pub first: String,
 }
 
 /// Text of the selected records, and their counts.
@@ -104,6 +150,14 @@ pub enum BatchStop {
 pub struct RecordOutput {
     layout: RecordLayout,
     selection: RecordSelection,
+    /// Decoder of keys and values with schemas.
+    pub decoder: RecordDecoder,
+    /// Fields that are decoded to select a record.
+    tested: Fields<bool>,
+    /// Fields that are decoded to select or print a record.
+    used: Fields<bool>,
+    /// Records that were printed with an error.
+    pub undecoded: Undecoded,
     /// Offsets to which the output is restricted.
     pub latest: Option<LatestOffsets>,
     limiter: Option<RateLimiter>,
@@ -114,9 +168,13 @@ pub struct RecordOutput {
 }
 
 impl RecordOutput {
-    /// Creates an empty output.
+    /// Creates an empty output that decodes nothing.
     pub fn new(layout: RecordLayout, selection: RecordSelection, limiter: Option<RateLimiter>) -> Self {
         Self {
+            decoder: RecordDecoder::default(),
+            tested: selection.fields(),
+            used: selection.fields().or(layout.fields()),
+            undecoded: Undecoded::default(),
             layout,
             selection,
             latest: None,
@@ -125,6 +183,16 @@ impl RecordOutput {
             partition_counts: BTreeMap::new(),
             text: Vec::new(),
         }
+    }
+
+    /// Returns a schema that must be loaded before a record is selected or appended.
+    pub fn missing_schema(&self, record: &RecordRef<'_>) -> Option<(RecordField, SchemaId)> {
+        self.decoder.missing(record, self.used)
+    }
+
+    /// Returns true if a record matches key and filter.
+    pub fn selects(&mut self, record: &RecordRef<'_>) -> bool {
+        self.selection.matches(record, self.decoder.decode(record, self.tested))
     }
 
     /// Returns the options that select records.
@@ -151,7 +219,7 @@ impl RecordOutput {
     /// Appends the selected records of a batch. The cursor is also valid after an error.
     pub fn append_batch(&mut self, cursor: &mut BatchCursor<'_>) -> Result<BatchStop, OutputError> {
         if let Some(record) = cursor.delayed.take() {
-            self.append(&record, cursor.marks)?;
+            self.append_selected(&record, cursor.marks)?;
             cursor.next_offset = Some(record.offset + 1);
         }
         while !self.is_complete() {
@@ -161,16 +229,25 @@ impl RecordOutput {
             if self.text.len() >= BUFFER_BYTES {
                 return Ok(BatchStop::Pause(Duration::ZERO));
             }
-            let Some(record) = cursor.records.next() else { return Ok(BatchStop::End) };
-            let record = record?;
+            let record = match cursor.unread.take() {
+                Some(record) => record,
+                None => match cursor.records.next() {
+                    Some(record) => record?,
+                    None => return Ok(BatchStop::End),
+                },
+            };
+            if let Some(schema) = self.missing_schema(&record) {
+                cursor.unread = Some(record);
+                return Ok(BatchStop::Schema(schema));
+            }
             let is_wanted =
                 self.latest.as_mut().is_none_or(|latest| latest.select(cursor.partition, record.offset));
-            if is_wanted && self.selection.matches(&record) {
+            if is_wanted && self.selects(&record) {
                 if let Some(pause) = self.pause_before(&record) {
                     cursor.delayed = Some(record);
                     return Ok(BatchStop::Pause(pause));
                 }
-                self.append(&record, cursor.marks)?;
+                self.append_selected(&record, cursor.marks)?;
             }
             cursor.next_offset = Some(record.offset + 1);
         }
@@ -186,10 +263,29 @@ impl RecordOutput {
 
     /// Appends a record, regardless of the selection and the rate limit.
     pub fn append(&mut self, record: &RecordRef<'_>, marks: LogMarks) -> Result<(), OutputError> {
+        self.decoder.decode(record, self.tested);
+        self.append_selected(record, marks)
+    }
+
+    /// Appends the record that was tested last.
+    fn append_selected(&mut self, record: &RecordRef<'_>, marks: LogMarks) -> Result<(), OutputError> {
         let count = self.count + 1;
+        let decoded = self.decoder.decode(record, self.used.without(self.tested));
+        if let Some((field, reason)) =
+            RecordField::BOTH.into_iter().find_map(|field| Some((field, decoded[field].failure()?)))
+        {
+            self.undecoded.count += 1;
+            if self.undecoded.count == 1 {
+                let RecordRef { topic, partition, offset, .. } = record;
+                self.undecoded.first =
+                    format!("the {field} at offset {offset} of {topic}-{partition}: {reason}");
+            }
+        }
         match &self.layout {
-            RecordLayout::Format(writer) => writer.write(&mut self.text, Subject { record, marks, count }),
-            RecordLayout::Json(style) => self.text.extend(json::write(record, *style)?),
+            RecordLayout::Format(writer) => {
+                writer.write(&mut self.text, Subject { record, decoded, marks, count })
+            }
+            RecordLayout::Json(style) => json::write(&mut self.text, record, decoded, *style)?,
             RecordLayout::DecodedText => self.text.extend(decode::text(record).into_bytes()),
             RecordLayout::DecodedJson => self.text.extend(decode::json(record)?),
         }

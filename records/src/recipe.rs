@@ -10,6 +10,7 @@ use kr_wire::ids::PartitionId;
 use crate::format::read::Fields;
 use crate::input::find;
 use crate::json;
+use crate::schemas::FieldMarks;
 
 /// A field of the input that is not written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +69,8 @@ pub struct Recipe {
     pub is_json: bool,
     /// Input fields to ignore.
     pub ignored: Vec<Ignored>,
+    /// True if values are encoded with a schema, so that a blank line is not a value.
+    pub encodes_values: bool,
     /// True if the input is written unchanged.
     pub is_binary: bool,
 }
@@ -79,17 +82,20 @@ impl Recipe {
         Self { topic: Some(topic.into()), ..Self::default() }
     }
 
-    /// Returns true for a blank line that cannot be a record. Without -K and -J, it is an empty value.
+    /// Returns true for a blank line that cannot be a record. Without -K, -J and a schema, it is an empty value.
     pub fn skips(&self, line: &[u8]) -> bool {
         let lacks_key =
             || self.key_delimiter.as_ref().is_some_and(|delimiter| find(line, delimiter).is_none());
-        line.trim_ascii().is_empty() && (self.is_json || lacks_key())
+        let needs_json =
+            self.is_json || (self.encodes_values && !self.empty_is_null && self.key_delimiter.is_none());
+        line.trim_ascii().is_empty() && (needs_json || lacks_key())
     }
 
-    /// Converts a line or another piece of input to a record.
-    pub fn record(&self, line: Bytes) -> Result<NewRecord, String> {
+    /// Converts a line or another piece of input to a record, with the notes of a JSON line on its schemas.
+    pub fn record(&self, line: Bytes) -> Result<(NewRecord, FieldMarks), String> {
         if self.is_json {
-            return json::read(&line, self.topic.as_ref()).map(|record| self.finish(record));
+            return json::read(&line, self.topic.as_ref())
+                .map(|(record, marks)| (self.finish(record), marks));
         }
         let (key, value) = match &self.key_delimiter {
             None => (None, line),
@@ -104,20 +110,21 @@ impl Recipe {
     }
 
     /// Converts the fields of formatted input to a record.
-    pub fn of_fields(&self, fields: Fields) -> Result<NewRecord, String> {
+    pub fn of_fields(&self, fields: Fields) -> Result<(NewRecord, FieldMarks), String> {
         let topic = match (&self.topic, fields.topic) {
             (Some(topic), _) => Arc::clone(topic),
             (None, Some(topic)) => topic.into(),
             (None, None) => return Err("name a topic: `kr produce TOPIC`".to_owned()),
         };
-        Ok(self.finish(NewRecord {
+        let record = NewRecord {
             topic,
             partition: fields.partition.map(PartitionId),
             key: fields.key.or_else(|| self.key.clone()),
             value: fields.value,
             headers: fields.headers,
             timestamp_ms: fields.timestamp_ms,
-        }))
+        };
+        Ok((self.finish(record), FieldMarks::default()))
     }
 
     /// Applies the options for all records, which override the input; headers are added.
@@ -147,16 +154,16 @@ mod tests {
     #[test]
     fn line_is_split_at_the_first_delimiter() {
         let recipe = Recipe { key_delimiter: Some(b":".to_vec()), ..Recipe::plain("t") };
-        let made = recipe.record("k:v:w".into()).unwrap();
+        let (made, _) = recipe.record("k:v:w".into()).unwrap();
         assert_eq!((made.key.as_deref(), made.value.as_deref()), (Some(&b"k"[..]), Some(&b"v:w"[..])));
         assert!(recipe.record("no key".into()).is_err());
     }
 
     #[test]
     fn empty_values_are_null_only_on_request() {
-        assert_eq!(Recipe::plain("t").record("".into()).unwrap().value.as_deref(), Some(&b""[..]));
+        assert_eq!(Recipe::plain("t").record("".into()).unwrap().0.value.as_deref(), Some(&b""[..]));
         let recipe = Recipe { empty_is_null: true, key_delimiter: Some(b":".to_vec()), ..Recipe::plain("t") };
-        let made = recipe.record(":".into()).unwrap();
+        let (made, _) = recipe.record(":".into()).unwrap();
         assert_eq!((made.key, made.value), (None, None));
     }
 
@@ -170,11 +177,11 @@ mod tests {
             headers: vec![header("b")],
             ..Recipe::plain("t")
         };
-        let made = recipe.record(Bytes::from_static(line)).unwrap();
+        let (made, _) = recipe.record(Bytes::from_static(line)).unwrap();
         assert_eq!((&*made.topic, made.partition, made.timestamp_ms), ("t", Some(PartitionId(3)), Some(5)));
         assert_eq!(made.headers.iter().map(|header| &*header.key).collect::<Vec<_>>(), [b"a", b"b"]);
         let ignored = vec![Ignored::Partition, Ignored::Timestamp, Ignored::Headers];
-        let made =
+        let (made, _) =
             Recipe { is_json: true, ignored, ..Recipe::default() }.record(Bytes::from_static(line)).unwrap();
         assert_eq!(
             (&*made.topic, made.partition, made.timestamp_ms, made.headers.len()),

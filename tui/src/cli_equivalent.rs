@@ -52,7 +52,7 @@ fn command_of_page(model: &Model) -> String {
             with_operand("consume", &source.topic, &search_options(model))
         }
         Page::Detail(Entity::Record(at, offset)) => {
-            let options = format!(" -p {} -o {offset} -n 1{} -J", at.partition, isolation_option(model));
+            let options = format!(" -p {} -o {offset} -n 1{} -J", at.partition, reading_options(model));
             with_operand("consume", &at.topic, &options)
         }
     }
@@ -74,12 +74,19 @@ fn search_options(model: &Model) -> String {
     };
     let condition =
         request.query.as_ref().map(|query| format!(" {}", shell::option("--where", &query.expression)));
-    format!("{partition} {range}{} -J{}", isolation_option(model), condition.unwrap_or_default())
+    format!("{partition} {range}{} -J{}", reading_options(model), condition.unwrap_or_default())
 }
 
-fn isolation_option(model: &Model) -> &'static str {
-    let isolation = model.records.as_ref().map(|browser| browser.request.isolation);
-    if isolation == Some(IsolationLevel::ReadUncommitted) { " --uncommitted" } else { "" }
+/// Returns the options for isolation and decoding.
+fn reading_options(model: &Model) -> String {
+    let Some(browser) = &model.records else { return String::new() };
+    let is_uncommitted = browser.request.isolation == IsolationLevel::ReadUncommitted;
+    let mut records = browser.found().into_iter().flat_map(|found| &found.records);
+    let is_decoded =
+        records.any(|record| record.decoded.key.text().or(record.decoded.value.text()).is_some());
+    let options =
+        [(is_uncommitted, " --uncommitted"), (browser.request.is_raw, " --raw"), (is_decoded, " --decode")];
+    options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect()
 }
 
 fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String {

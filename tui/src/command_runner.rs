@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Options;
+use kr_records::search::ConfiguredRegistry;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
@@ -30,7 +31,7 @@ use crate::probe;
 /// Interval between checks of the nodes while the Lab is open.
 const NODES_EVERY: Duration = Duration::from_millis(500);
 
-/// Runs commands and reports the state of nodes. Both calls may take long and run in their own thread.
+/// Runs commands and reports the state of nodes. These two calls may take long and run in their own thread.
 pub trait CommandRunner: Send + Sync + 'static {
     /// Runs a `kr` command against the displayed cluster and answers its confirmation: with yes if that is enough, with
     /// `typed` if a name is required.
@@ -38,6 +39,9 @@ pub trait CommandRunner: Send + Sync + 'static {
 
     /// Returns the state of the nodes of the development cluster, or the reason for a failure.
     fn nodes(&self) -> Result<Vec<Node>, String>;
+
+    /// Returns the schema registry of the displayed cluster at once.
+    fn registry(&self) -> ConfiguredRegistry;
 }
 
 /// Forwards intents to `poll` and executes those that change something. Ends when `poll` ends.
@@ -74,7 +78,8 @@ pub async fn run<P, F>(
                 Some(PollerCommand::Act(command_run)) => acts.act(command_run),
                 Some(PollerCommand::Probe(is_wanted)) => acts.probe(is_wanted),
                 Some(PollerCommand::Search(serial, request)) => {
-                    acts.search = Some(records::start(acts.client.clone(), serial, *request, acts.sender.clone()));
+                    let (client, registry) = (acts.client.clone(), acts.runner.registry());
+                    acts.search = Some(records::start(client, registry, serial, *request, acts.sender.clone()));
                 }
                 Some(PollerCommand::CancelSearch) => drop(acts.search.take()),
                 Some(intent) => {

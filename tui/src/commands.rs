@@ -128,6 +128,8 @@ pub enum RecordAction {
     AllPartitions,
     /// Shows or hides records of open and aborted transactions.
     Uncommitted,
+    /// Shows keys and values with a schema as they are stored, or decoded again.
+    Raw,
     /// Copies the value of the selected record.
     CopyValue,
     /// Copies the selected record as JSON.
@@ -420,6 +422,7 @@ pub static COMMANDS: &[Command] = &[
         &["u"],
         "show or hide records of open and aborted transactions",
     ),
+    of_records(RecordAction::Raw, "raw", &["v"], "show stored bytes, or decode them with their schemas"),
     command(
         CommandAction::Records,
         "records",

@@ -7,9 +7,9 @@
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
-use kr_client::{ConsumedRecord, StartAt};
-use kr_records::display::{self, Content};
+use kr_records::display::{Content, FoundRecord};
 use kr_records::filter::Query;
 use kr_records::json::{self, JsonStyle};
 use kr_records::log_position::LogPosition;
@@ -43,7 +43,7 @@ pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
     // A record that was open at an earlier visit is no longer in memory.
     model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
     let (start, isolation) = (SearchStart::Newest, IsolationLevel::ReadCommitted);
-    search(model, SearchRequest { topic, partition, query: None, start, isolation }, None)
+    search(model, SearchRequest { topic, partition, query: None, start, isolation, is_raw: false }, None)
 }
 
 fn source_of(request: &SearchRequest) -> RecordSource {
@@ -60,7 +60,7 @@ fn prepare(model: &mut Model) {
     let Some(browser) = &mut model.records else { return };
     browser.scroll(panes.rows());
     let known = browser.detail.as_ref().map(|detail| &detail.record);
-    let is_opened = |record: &&Arc<ConsumedRecord>| Some(identity(record)) == opened;
+    let is_opened = |record: &&Arc<FoundRecord>| Some(identity(record)) == opened;
     let record = known.filter(is_opened).or(browser.row(browser.position)).cloned();
     let area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
     let width = area.map_or(u16::MAX, |area| area.width);
@@ -80,7 +80,7 @@ fn prepare(model: &mut Model) {
     }
 }
 
-fn identity(record: &ConsumedRecord) -> Entity {
+fn identity(record: &FoundRecord) -> Entity {
     Entity::Record(TopicPartition::new(record.topic.clone(), record.partition), record.offset)
 }
 
@@ -167,6 +167,7 @@ pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
                 IsolationLevel::ReadUncommitted => IsolationLevel::ReadCommitted,
             };
         }),
+        RecordAction::Raw => search_again(model, |browser| browser.request.is_raw ^= true),
         RecordAction::CopyValue | RecordAction::CopyRecord => copy(model, action),
     }
 }
@@ -215,11 +216,12 @@ fn copy(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
     let Some(detail) = model.records.as_ref().and_then(|browser| browser.detail.clone()) else {
         return model.notify("no record is selected");
     };
-    let record = detail.record.borrow();
-    let (what, text) = match (action, display::contents(&record).1) {
+    let record = &detail.record;
+    let (what, text) = match (action, record.contents().1) {
         (RecordAction::CopyRecord, _) => {
-            let line = json::write(&record, JsonStyle::default()).ok();
-            ("the record as JSON", line.and_then(|line| String::from_utf8(line).ok()))
+            let mut line = Vec::new();
+            let written = json::write(&mut line, &record.borrow(), &record.decoded, JsonStyle::default());
+            ("the record as JSON", written.ok().and_then(|()| String::from_utf8(line).ok()))
         }
         (_, value @ Content::Binary(_)) => ("the value as base64", value.to_text()),
         (_, value) => ("the value", value.to_text()),

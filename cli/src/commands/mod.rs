@@ -32,6 +32,7 @@ pub mod pulse;
 pub mod quorum;
 pub mod quota;
 pub mod reassign;
+mod record_schemas;
 pub mod throttle;
 pub mod token;
 pub mod topic;

@@ -2,6 +2,8 @@
 
 mod incomplete;
 mod keys;
+mod registry_faults;
+mod with_schemas;
 
 use std::io::Write;
 use std::time::{Duration, Instant};

@@ -48,8 +48,14 @@ impl Screen {
         let mut client = Options::default();
         client.set_bootstrap(&[cluster.bootstrap()]).expect("the addresses are valid");
         let supervisor = Some(Remote::new(cluster.cluster_dir().control_socket()));
-        let runner =
-            Arc::new(CommandRunner { global, config, environment, client: client.clone(), supervisor });
+        let runner = Arc::new(CommandRunner {
+            global,
+            config,
+            environment,
+            client: client.clone(),
+            registry: Ok(None),
+            supervisor,
+        });
         let (sender, messages) = mpsc::channel(1024);
         let (wants, intents) = mpsc::unbounded_channel();
         let poll = PollOptions::new(client.clone());

@@ -1,4 +1,7 @@
 //! Evaluates an expression for records. Cheap conditions are tested first, and JSON is searched only if necessary.
+//!
+//! A condition on a key or value that cannot be decoded is neither true nor false. If the result depends on it, the record is
+//! selected, so that the user sees it.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -9,11 +12,13 @@ use kr_client::RecordRef;
 use super::lex::SyntaxError;
 use super::parse::{Comparison, Constant, Expr, Operand, Step, parse};
 use super::{number, path};
+use crate::schemas::{DecodedRecord, Fields, RecordField};
 
 /// Condition for records.
 #[derive(Clone, Debug)]
 pub struct Filter {
     expr: Expr,
+    fields: Fields<bool>,
 }
 
 impl Filter {
@@ -21,12 +26,33 @@ impl Filter {
     pub fn parse(text: &str, now: Timestamp) -> Result<Self, SyntaxError> {
         let mut expr = parse(text, now)?;
         order(&mut expr);
-        Ok(Self { expr })
+        Ok(Self { fields: fields(&expr), expr })
     }
 
-    /// Returns true if a record meets the condition.
-    pub fn holds(&self, record: &RecordRef<'_>) -> bool {
-        Subject { record }.holds(&self.expr)
+    /// Returns the fields that must be decoded for the test.
+    pub fn fields(&self) -> Fields<bool> {
+        self.fields
+    }
+
+    /// Returns true if a record meets the condition, or might if it could be decoded.
+    pub fn holds(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
+        Subject { record, decoded }.holds(&self.expr).unwrap_or(true)
+    }
+}
+
+/// Returns the fields whose content a condition examines. A test for a tombstone does not.
+fn fields(expr: &Expr) -> Fields<bool> {
+    let of = |operand: &Operand| Fields {
+        key: matches!(operand, Operand::Key | Operand::KeyPath(_)),
+        value: matches!(operand, Operand::Value | Operand::ValuePath(_)),
+    };
+    match expr {
+        Expr::All(parts) | Expr::Any(parts) => parts.iter().map(fields).fold(Fields::default(), Fields::or),
+        Expr::Not(inner) => fields(inner),
+        Expr::Compare(Operand::Key | Operand::Value, _, Operand::Constant(Constant::Null))
+        | Expr::Holds(Operand::Key | Operand::Value) => Fields::default(),
+        Expr::Compare(left, _, right) => of(left).or(of(right)),
+        Expr::Matches(operand, _) | Expr::Holds(operand) => of(operand),
     }
 }
 
@@ -64,6 +90,7 @@ fn cost(expr: &Expr) -> u8 {
 /// Record to test.
 struct Subject<'a> {
     record: &'a RecordRef<'a>,
+    decoded: &'a DecodedRecord,
 }
 
 /// Value of an operand for a record.
@@ -78,15 +105,20 @@ enum Found<'a> {
 }
 
 impl Subject<'_> {
-    fn holds(&self, expr: &Expr) -> bool {
-        match expr {
-            Expr::All(parts) => parts.iter().all(|part| self.holds(part)),
-            Expr::Any(parts) => parts.iter().any(|part| self.holds(part)),
-            Expr::Not(inner) => !self.holds(inner),
+    /// Returns the result of a condition, or `None` if it depends on data that cannot be decoded.
+    fn holds(&self, expr: &Expr) -> Option<bool> {
+        let is_unknown = |field| self.decoded[field].failure().is_some() && fields(expr)[field];
+        Some(match expr {
+            Expr::All(parts) => self.first_with(parts, false)?,
+            Expr::Any(parts) => self.first_with(parts, true)?,
+            Expr::Not(inner) => !self.holds(inner)?,
+            _ if RecordField::BOTH.into_iter().any(is_unknown) => return None,
             Expr::Matches(operand, regex) => self.any_of(operand, |found| match found {
                 Found::Null => false,
                 found => regex.is_match(&found.text()),
             }),
+            Expr::Holds(Operand::Key) => self.record.key.is_some_and(|key| !key.is_empty()),
+            Expr::Holds(Operand::Value) => self.record.value.is_some_and(|value| !value.is_empty()),
             Expr::Holds(operand) => self.any_of(operand, |found| match found {
                 Found::Null | Found::Bool(false) => false,
                 Found::Bytes(bytes) => !bytes.is_empty(),
@@ -95,7 +127,20 @@ impl Subject<'_> {
             // `!=` is the negation of `==`, even if a header occurs several times.
             Expr::Compare(left, Comparison::Unequal, right) => !self.compare(left, Comparison::Equal, right),
             Expr::Compare(left, comparison, right) => self.compare(left, *comparison, right),
+        })
+    }
+
+    /// Returns the decisive result if a part has it, and the opposite if all parts have that.
+    fn first_with(&self, parts: &[Expr], decisive: bool) -> Option<bool> {
+        let mut result = Some(!decisive);
+        for part in parts {
+            match self.holds(part) {
+                Some(found) if found == decisive => return Some(decisive),
+                Some(_) => {}
+                None => result = None,
+            }
         }
+        result
     }
 
     fn compare(&self, left: &Operand, comparison: Comparison, right: &Operand) -> bool {
@@ -138,12 +183,22 @@ impl Subject<'_> {
                 let bytes = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
                 Found::Integer(i64::try_from(bytes).unwrap_or(i64::MAX))
             }
-            Operand::Key => Found::of(record.key),
-            Operand::Value => Found::of(record.value),
+            Operand::Key => self.whole(RecordField::Key),
+            Operand::Value => self.whole(RecordField::Value),
             // `any_of` tests each header.
             Operand::Header(_) | Operand::Headers => Found::Null,
-            Operand::KeyPath(steps) => Found::at(record.key, steps),
-            Operand::ValuePath(steps) => Found::at(record.value, steps),
+            Operand::KeyPath(steps) => Found::at(self.decoded.key.json().or(record.key), steps),
+            Operand::ValuePath(steps) => Found::at(self.decoded.value.json().or(record.value), steps),
+        }
+    }
+
+    /// Returns a whole key or value. A decoded string is its text without quotes.
+    fn whole(&self, field: RecordField) -> Found<'_> {
+        // A test for a tombstone decodes nothing, so the JSON may be that of an earlier record.
+        match field.of(self.record).and(self.decoded[field].json()) {
+            Some(json @ ([b'{' | b'[', ..] | b"null")) => Found::of(Some(json)),
+            Some(json) => Found::at(Some(json), &[]),
+            None => Found::of(field.of(self.record)),
         }
     }
 }
@@ -269,7 +324,7 @@ mod tests {
             "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
         let record = record("a17", value);
         let now = Timestamp::from_second(1_700_000_060).unwrap();
-        Filter::parse(expr, now).unwrap().holds(&record.borrow())
+        Filter::parse(expr, now).unwrap().holds(&record.borrow(), &DecodedRecord::default())
     }
 
     #[test]
@@ -334,7 +389,7 @@ mod tests {
             let value: &'static str = Box::leak(format!("{{\"n\":{left}}}").into_boxed_str());
             let record = record("k", value);
             let filter = |expr: String| {
-                Filter::parse(&expr, Timestamp::UNIX_EPOCH).unwrap().holds(&record.borrow())
+                Filter::parse(&expr, Timestamp::UNIX_EPOCH).unwrap().holds(&record.borrow(), &DecodedRecord::default())
             };
             let found = filter(format!("value.n < {right}"));
             prop_assert_eq!(found, left < right);

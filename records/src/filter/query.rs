@@ -4,7 +4,6 @@
 //! clearly meant as an expression reports its syntax error. Quotes around it make it plain text.
 
 use jiff::Timestamp;
-use kr_client::RecordRef;
 
 use super::eval::Filter;
 use super::lex::{Lexeme, SyntaxError, lex};
@@ -25,7 +24,8 @@ pub struct Query {
     pub plain: Option<String>,
     /// Equivalent expression for `--where`.
     pub expression: String,
-    filter: Filter,
+    /// Condition of the expression.
+    pub filter: Filter,
 }
 
 impl Query {
@@ -40,11 +40,6 @@ impl Query {
         let expression = plain.as_deref().map_or_else(|| input.to_owned(), expression_for_text);
         let filter = Filter::parse(&expression, now)?;
         Ok(Self { input: input.to_owned(), plain, expression, filter })
-    }
-
-    /// Returns true if the search finds this record.
-    pub fn matches(&self, record: &RecordRef<'_>) -> bool {
-        self.filter.holds(record)
     }
 }
 
@@ -91,6 +86,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::schemas::DecodedRecord;
 
     fn parse(input: &str) -> Result<Query, SyntaxError> {
         Query::parse(input, Timestamp::UNIX_EPOCH)
@@ -112,7 +108,7 @@ mod tests {
     #[test]
     fn plain_text_is_found_in_key_value_and_headers() {
         let record = record(r#"{"size": 12345, "note": "a > b"}"#);
-        let finds = |input| parse(input).unwrap().matches(&record.borrow());
+        let finds = |input| parse(input).unwrap().filter.holds(&record.borrow(), &DecodedRecord::default());
         for input in ["cart-7", "12345", "size", "trace-id", "YQ==", r#""size": 123"#, "'a > b'"] {
             assert!(finds(input), "{input}");
         }
@@ -141,7 +137,7 @@ mod tests {
         fn any_text_finds_itself(text in "[ -~äß]{1,12}") {
             let filter = Filter::parse(&expression_for_text(&text), Timestamp::UNIX_EPOCH).unwrap();
             let value = format!("<{text}>");
-            prop_assert!(filter.holds(&record(&value).borrow()));
+            prop_assert!(filter.holds(&record(&value).borrow(), &DecodedRecord::default()));
         }
     }
 }

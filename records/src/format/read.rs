@@ -555,7 +555,7 @@ mod tests {
                 value: value.clone(),
                 headers: headers.clone(),
             };
-            let subject = Subject { record: &record.borrow(), marks: LogMarks::default(), count: 1 };
+            let subject = Subject { record: &record.borrow(), decoded: &Default::default(), marks: LogMarks::default(), count: 1 };
             let mut line = Vec::new();
             RecordWriter::parse(format, DataStyle::default()).unwrap().write(&mut line, subject);
             let found = RecordReader::parse(format).unwrap().read(&line, false);

@@ -2,6 +2,9 @@
 //!
 //! Missing keys and values are printed as nothing, or optionally as NULL. On a terminal, control characters are
 //! escaped, except newlines and tabs. Pipes receive the original bytes.
+//!
+//! `%k`, `%v` and their modifier `json` print decoded data as JSON, and `%K` and `%V` then are its length. The other modifiers
+//! always print the stored bytes.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
@@ -12,6 +15,7 @@ use kr_wire::batch::TimestampType;
 use kr_wire::ids::LeaderEpoch;
 
 use super::{NumberForm, Piece, Token, no_modifier, parse};
+use crate::schemas::{DecodedRecord, Fields, RecordField};
 use kr_text::escape::escape;
 
 /// Presentation of keys and values.
@@ -30,6 +34,8 @@ pub struct DataStyle {
 pub struct Subject<'a> {
     /// Record.
     pub record: &'a RecordRef<'a>,
+    /// Its decoded key and value.
+    pub decoded: &'a DecodedRecord,
     /// Offsets of its log.
     pub marks: LogMarks,
     /// Number of the record in the output, starting at 1.
@@ -41,6 +47,8 @@ pub struct Subject<'a> {
 pub struct RecordWriter {
     parts: Vec<Part>,
     style: DataStyle,
+    /// Fields that are printed as text.
+    fields: Fields<bool>,
 }
 
 #[derive(Debug)]
@@ -80,19 +88,36 @@ enum Attribute {
 impl RecordWriter {
     /// Parses a format. The error is a message for the user.
     pub fn parse(text: &str, style: DataStyle) -> Result<Self, String> {
-        let parts = parse(text)?.into_iter().map(part).collect::<Result<_, _>>()?;
-        Ok(Self { parts, style })
+        let parts: Vec<Part> = parse(text)?.into_iter().map(part).collect::<Result<_, _>>()?;
+        let prints = |wanted: Token| {
+            parts.iter().any(|part| matches!(part, Part::Data(token, DataForm::Plain | DataForm::Json) if *token == wanted))
+        };
+        let fields = Fields { key: prints(Token::Key), value: prints(Token::Value) };
+        Ok(Self { parts, style, fields })
+    }
+
+    /// Returns the fields that are printed as JSON if they have a schema.
+    pub fn fields(&self) -> Fields<bool> {
+        self.fields
     }
 
     /// Prints a record.
     pub fn write(&self, out: &mut Vec<u8>, subject: Subject<'_>) {
         let record = subject.record;
+        let decoded = |field: RecordField| subject.decoded[field].text().filter(|_| self.fields[field]);
+        let data = |out: &mut Vec<u8>, field, form: &DataForm| match (decoded(field), form) {
+            (Some(json), DataForm::Plain | DataForm::Json) => self.data(out, Some(json), &DataForm::Plain),
+            _ => self.data(out, field.of(record), form),
+        };
+        let size = |field| length(decoded(field).or(field.of(record)));
         for part in &self.parts {
             match part {
                 Part::Literal(bytes) => out.extend_from_slice(bytes),
-                Part::Data(Token::Key, form) => self.data(out, record.key, form),
+                Part::Data(Token::Key, form) => data(out, RecordField::Key, form),
                 Part::Data(Token::Topic, form) => self.whole(out, record.topic.as_bytes(), form),
-                Part::Data(_, form) => self.data(out, record.value, form),
+                Part::Data(_, form) => data(out, RecordField::Value, form),
+                Part::Number(Token::KeyLength, form) => form.write(out, size(RecordField::Key)),
+                Part::Number(Token::ValueLength, form) => form.write(out, size(RecordField::Value)),
                 Part::Number(token, form) => form.write(out, number(*token, subject)),
                 Part::Time(form) => form.write(out, record.timestamp_ms),
                 Part::Headers => self.headers(out, record),
@@ -199,14 +224,13 @@ fn part(piece: Piece) -> Result<Part, String> {
 }
 
 /// Returns the number for a token. Unknown values are -1, like in kcat.
-fn number(token: Token, Subject { record, marks, count }: Subject<'_>) -> i64 {
+fn number(token: Token, Subject { record, marks, count, .. }: Subject<'_>) -> i64 {
     let offset = |offset: Option<kr_wire::ids::Offset>| offset.map_or(-1, |offset| offset.0);
     match token {
         Token::Partition => record.partition.0.into(),
         Token::Offset => record.offset.0,
         Token::Timestamp => record.timestamp_ms.unwrap_or(-1),
         Token::LeaderEpoch => LeaderEpoch::to_wire(record.batch.leader_epoch).into(),
-        Token::KeyLength => length(record.key),
         Token::HeaderCount => i64::try_from(record.headers.len()).unwrap_or(i64::MAX),
         Token::Count => i64::try_from(count).unwrap_or(i64::MAX),
         Token::ProducerId => record.batch.producer_id.map_or(-1, |id| id.0),
@@ -214,7 +238,7 @@ fn number(token: Token, Subject { record, marks, count }: Subject<'_>) -> i64 {
         Token::LogStart => offset(marks.start),
         Token::LastStable => offset(marks.last_stable),
         Token::HighWatermark => offset(marks.high_watermark),
-        _ => length(record.value),
+        _ => -1,
     }
 }
 
@@ -378,7 +402,8 @@ mod tests {
     fn render_with(format: &str, value: &'static [u8], style: DataStyle) -> Vec<u8> {
         let record = record(value);
         let marks = LogMarks { high_watermark: Some(Offset(20)), ..LogMarks::default() };
-        let subject = Subject { record: &record.borrow(), marks, count: 3 };
+        let subject =
+            Subject { record: &record.borrow(), decoded: &DecodedRecord::default(), marks, count: 3 };
         let mut out = Vec::new();
         RecordWriter::parse(format, style).unwrap().write(&mut out, subject);
         out

@@ -13,21 +13,27 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::{LocatedRange, ReadNotice};
 use kr_client::{
-    Chunk, Client, ConsumedRecord, Consumer, ConsumerOptions, Error, ErrorClass, ReadEvent, ReadPlan,
-    StartAt, StopBefore,
+    Chunk, Client, Consumer, ConsumerOptions, Error, ErrorClass, ReadEvent, ReadPlan, StartAt, StopBefore,
 };
+use kr_registry::Registry;
+use kr_schema::SchemaId;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::filter::Query;
+use crate::display::FoundRecord;
+use crate::filter::{Filter, Query};
 use crate::notice;
+use crate::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
 pub use page::PAGE_RECORDS;
 use page::{Direction, Page};
 
 /// Pause before the offsets of an unavailable partition are requested again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Schema registry of a cluster, if it has one, or the reason why its settings cannot be used.
+pub type ConfiguredRegistry = Result<Option<Registry>, Arc<str>>;
 
 /// Records to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +48,8 @@ pub struct SearchRequest {
     pub start: SearchStart,
     /// `isolation.level`.
     pub isolation: IsolationLevel,
+    /// True if keys and values are not decoded with their schemas.
+    pub is_raw: bool,
 }
 
 /// Position of a page in the topic.
@@ -62,6 +70,8 @@ pub enum SearchStart {
 /// Effect of a problem on the result, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProblemKind {
+    /// Schemas cannot be loaded. This concerns no particular partition.
+    Registry,
     /// The partition was given up.
     Unreadable,
     /// The partition is being retried.
@@ -87,7 +97,7 @@ pub struct PartitionProblem {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchProgress {
     /// Matches, oldest first.
-    pub records: Vec<Arc<ConsumedRecord>>,
+    pub records: Vec<Arc<FoundRecord>>,
     /// Number of records that were tested.
     pub tested: u64,
     /// Number of offsets that were read.
@@ -102,6 +112,8 @@ pub struct SearchProgress {
     pub has_older: bool,
     /// True if there are offsets after the page.
     pub has_newer: bool,
+    /// True while a schema is requested.
+    pub waits_for_schema: bool,
     /// Problems, worst first.
     pub problems: Vec<PartitionProblem>,
 }
@@ -121,11 +133,27 @@ pub struct Search {
     unlocated: BTreeSet<PartitionId>,
     problems: BTreeMap<(ProblemKind, PartitionId), String>,
     tested: u64,
+    decoder: RecordDecoder,
+    /// Reason why the configured registry cannot be used.
+    registry_error: Option<Arc<str>>,
+    waiting: Option<WaitingChunk>,
+}
+
+/// Records that are tested again after a schema has been loaded.
+#[derive(Debug)]
+struct WaitingChunk {
+    chunk: Chunk,
+    is_followed: bool,
+    schema: (RecordField, SchemaId),
 }
 
 impl Search {
     /// Starts a search. Fails if the topic cannot be described.
-    pub async fn start(client: &Client, request: SearchRequest) -> Result<Self, Error> {
+    pub async fn start(
+        client: &Client,
+        request: SearchRequest,
+        registry: ConfiguredRegistry,
+    ) -> Result<Self, Error> {
         let mut count = 0;
         for (_, topic) in client.describe_topics(&[&request.topic]).await? {
             count = topic?.partitions.len();
@@ -143,6 +171,12 @@ impl Search {
         if request.partition.is_none() {
             follower.watch_partitions(request.topic.clone(), count);
         }
+        let registry = if request.is_raw { Ok(None) } else { registry };
+        let decoder = RecordDecoder::new(DecoderOptions {
+            registry: registry.clone().unwrap_or_default(),
+            retries: request.start == SearchStart::Follow,
+            ..DecoderOptions::default()
+        });
         let mut search = Self {
             client: client.clone(),
             request,
@@ -154,6 +188,9 @@ impl Search {
             unlocated: partitions.iter().copied().collect(),
             problems: BTreeMap::new(),
             tested: 0,
+            decoder,
+            registry_error: registry.err(),
+            waiting: None,
         };
         search.look_up(partitions, Duration::ZERO);
         Ok(search)
@@ -163,6 +200,24 @@ impl Search {
     ///
     /// Fails if an error concerns the whole client, such as its credentials.
     pub async fn step(&mut self) -> Result<bool, Error> {
+        if let Some(waiting) = &self.waiting {
+            // The progress reports a failure.
+            let _ = self.decoder.load(waiting.schema).await;
+        }
+        match self.waiting.take() {
+            Some(WaitingChunk { chunk, is_followed, .. }) => self.add_chunk(chunk, is_followed),
+            None if self.read().await? => {}
+            None => return Ok(false),
+        }
+        for id in self.page.trim() {
+            self.reader.finish(&self.partition(id));
+            self.problems.remove(&(ProblemKind::Stalled, id));
+        }
+        Ok(true)
+    }
+
+    /// Processes the next response of a broker. Returns false if none is expected.
+    async fn read(&mut self) -> Result<bool, Error> {
         let is_reading = self.page.reading().next().is_some();
         let is_following = self.follower.assignment().next().is_some();
         tokio::select! {
@@ -174,10 +229,6 @@ impl Search {
                 }
             }
             else => return Ok(false),
-        }
-        for id in self.page.trim() {
-            self.reader.finish(&self.partition(id));
-            self.problems.remove(&(ProblemKind::Stalled, id));
         }
         Ok(true)
     }
@@ -194,6 +245,13 @@ impl Search {
             partitions,
             reason: reason.clone(),
         });
+        let unusable = self.registry_error.as_deref().filter(|_| self.decoder.has_skipped_frames());
+        let of_registry = self.decoder.outage().map(ToString::to_string).or(unusable.map(str::to_owned));
+        let of_registry = of_registry.map(|reason| PartitionProblem {
+            kind: ProblemKind::Registry,
+            partitions: Vec::new(),
+            reason,
+        });
         SearchProgress {
             records: self.page.records(),
             tested: self.tested,
@@ -203,7 +261,8 @@ impl Search {
             covered: self.page.covered(),
             has_older: self.page.has_older(),
             has_newer: self.page.has_newer(),
-            problems: problems.collect(),
+            waits_for_schema: self.waiting.is_some(),
+            problems: of_registry.into_iter().chain(problems).collect(),
         }
     }
 
@@ -300,11 +359,7 @@ impl Search {
 
     fn window_event(&mut self, event: Option<ReadEvent>) {
         match event {
-            Some(ReadEvent::Records(chunk)) => {
-                if let Some(records) = self.test(&chunk) {
-                    self.advance(chunk.topic_partition.partition, chunk.next, records);
-                }
-            }
+            Some(ReadEvent::Records(chunk)) => self.add_chunk(chunk, false),
             Some(ReadEvent::Notice { topic_partition, notice }) => {
                 self.note(topic_partition.partition, &notice);
                 if let ReadNotice::Deleted(deleted) = notice {
@@ -329,13 +384,7 @@ impl Search {
 
     fn follow_event(&mut self, event: ReadEvent) {
         match event {
-            ReadEvent::Records(chunk) => {
-                let id = chunk.topic_partition.partition;
-                if self.test(&chunk).is_some() {
-                    self.page.extend_to(id, chunk.next);
-                    self.problems.remove(&(ProblemKind::OpenTransaction, id));
-                }
-            }
+            ReadEvent::Records(chunk) => self.add_chunk(chunk, true),
             ReadEvent::Notice { topic_partition, notice } => {
                 self.note(topic_partition.partition, &notice);
                 if let ReadNotice::Truncated(lost) = notice {
@@ -357,21 +406,41 @@ impl Search {
         }
     }
 
-    /// Adds the matches of a chunk to the page. Returns the number of its records, or `None` if it is damaged.
-    fn test(&mut self, chunk: &Chunk) -> Option<u64> {
-        let before = self.tested;
-        let tested = chunk.batches.iter().try_for_each(|batch| {
+    /// Adds the matches of a chunk to the page, or keeps the chunk until a schema has been loaded.
+    fn add_chunk(&mut self, chunk: Chunk, is_followed: bool) {
+        let (id, before) = (chunk.topic_partition.partition, self.tested);
+        match self.test(&chunk) {
+            Ok(Some(schema)) => {
+                self.tested = before;
+                self.waiting = Some(WaitingChunk { chunk, is_followed, schema });
+            }
+            Ok(None) if is_followed => {
+                self.page.extend_to(id, chunk.next);
+                self.problems.remove(&(ProblemKind::OpenTransaction, id));
+            }
+            Ok(None) => self.advance(id, chunk.next, self.tested - before),
+            Err(error) => self.give_up(id, &error),
+        }
+    }
+
+    /// Adds matches to the page, which ignores those that it has. Stops at a record whose schema is missing, and returns it.
+    fn test(&mut self, chunk: &Chunk) -> Result<Option<(RecordField, SchemaId)>, Error> {
+        let filter = self.request.query.as_ref().map(|query| &query.filter);
+        let tested = filter.map(Filter::fields).unwrap_or_default();
+        for batch in &chunk.batches {
             for record in batch.open()?.records() {
                 let record = record?;
+                if let Some(schema) = self.decoder.missing(&record, Fields::BOTH) {
+                    return Ok(Some(schema));
+                }
                 self.tested += 1;
-                if self.request.query.as_ref().is_none_or(|query| query.matches(&record)) {
-                    self.page.insert(record.to_record());
+                if filter.is_none_or(|filter| filter.holds(&record, self.decoder.decode(&record, tested))) {
+                    let decoded = self.decoder.decode(&record, Fields::BOTH.without(tested)).clone();
+                    self.page.insert(FoundRecord { stored: record.to_record(), decoded });
                 }
             }
-            Ok::<(), Error>(())
-        });
-        tested.inspect_err(|error| self.give_up(chunk.topic_partition.partition, error)).ok()?;
-        Some(self.tested - before)
+        }
+        Ok(None)
     }
 
     fn note(&mut self, id: PartitionId, notice: &ReadNotice) {

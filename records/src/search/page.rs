@@ -10,8 +10,9 @@ use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::Range;
 use std::sync::Arc;
 
-use kr_client::ConsumedRecord;
 use kr_wire::ids::{Offset, PartitionId};
+
+use crate::display::FoundRecord;
 
 /// Maximum number of records on a page.
 pub const PAGE_RECORDS: usize = 500;
@@ -54,7 +55,7 @@ struct PartitionScan {
     read: Range<Offset>,
     window: Option<Window>,
     width: i64,
-    matches: BTreeMap<Offset, Arc<ConsumedRecord>>,
+    matches: BTreeMap<Offset, Arc<FoundRecord>>,
 }
 
 impl PartitionScan {
@@ -164,7 +165,7 @@ impl Page {
     }
 
     /// Adds a match. The page may be too large until [`Page::trim`] is called.
-    pub fn insert(&mut self, record: ConsumedRecord) {
+    pub fn insert(&mut self, record: FoundRecord) {
         let Some(scan) = self.partitions.get_mut(&record.partition) else { return };
         let is_wanted = match self.direction {
             Direction::Backward => record.offset >= scan.wanted.start,
@@ -227,7 +228,7 @@ impl Page {
     }
 
     /// Returns the matches, oldest first: by offset in a single partition, otherwise by timestamp.
-    pub fn records(&self) -> Vec<Arc<ConsumedRecord>> {
+    pub fn records(&self) -> Vec<Arc<FoundRecord>> {
         let mut records: Vec<_> =
             self.partitions.values().flat_map(|scan| scan.matches.values()).cloned().collect();
         if self.partitions.len() > 1 {
@@ -259,15 +260,21 @@ impl Page {
 }
 
 /// Returns the approximate memory of a record in bytes.
-fn size(record: &ConsumedRecord) -> usize {
+fn size(record: &FoundRecord) -> usize {
     let length = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
     let header = |header: &kr_client::Header| size_of_val(header) + header.key.len() + length(&header.value);
-    length(&record.key) + length(&record.value) + record.headers.iter().map(header).sum::<usize>()
+    let decoded =
+        [&record.decoded.key, &record.decoded.value].map(|field| field.text().map_or(0, <[u8]>::len));
+    length(&record.key)
+        + length(&record.value)
+        + decoded[0]
+        + decoded[1]
+        + record.headers.iter().map(header).sum::<usize>()
 }
 
 #[cfg(test)]
 mod tests {
-    use kr_client::BatchFacts;
+    use kr_client::{BatchFacts, ConsumedRecord};
     use proptest::prelude::*;
 
     use super::*;
@@ -302,7 +309,7 @@ mod tests {
                 let offsets = window.next.0..window.offsets.end.0.min(window.next.0 + 100);
                 for offset in offsets.clone() {
                     if let Some(timestamp) = logs[id.0 as usize][offset as usize] {
-                        page.insert(record(id, offset, timestamp));
+                        page.insert(record(id, offset, timestamp).into());
                     }
                 }
                 page.advance(id, Offset(offsets.end), 100);
@@ -332,7 +339,7 @@ mod tests {
         page.add_partition(PartitionId(0), Offset(0)..Offset(0), Offset(0));
         let value = Some(bytes::Bytes::from(vec![0; PAGE_BYTES / 4]));
         for offset in 0..20 {
-            page.insert(ConsumedRecord { value: value.clone(), ..record(PartitionId(0), offset, 0) });
+            page.insert(ConsumedRecord { value: value.clone(), ..record(PartitionId(0), offset, 0) }.into());
             assert!(page.bytes <= 2 * PAGE_BYTES);
         }
         page.trim();

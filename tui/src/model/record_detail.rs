@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use kr_client::ConsumedRecord;
-use kr_records::display::{self, Content, FORMATTED_BYTES, TokenKind, TokenLine};
+use kr_records::display::{Content, FORMATTED_BYTES, FoundRecord, TokenKind, TokenLine};
+use kr_records::schemas::{Decoded, Outcome};
 use kr_text::escape::escape;
 use kr_wire::batch::TimestampType;
 use unicode_width::UnicodeWidthChar;
@@ -31,7 +31,7 @@ pub enum DetailLine {
 #[derive(Debug)]
 pub struct RecordDetail {
     /// Record.
-    pub record: Arc<ConsumedRecord>,
+    pub record: Arc<FoundRecord>,
     /// Width to which the lines are wrapped.
     pub width: u16,
     /// Lines.
@@ -40,17 +40,17 @@ pub struct RecordDetail {
 
 impl RecordDetail {
     /// Formats a record.
-    pub fn of(record: Arc<ConsumedRecord>, zone: &Zone, width: u16) -> Self {
-        let mut detail = Self { record: record.clone(), width, lines: Vec::new() };
-        let record = record.borrow();
+    pub fn of(found: Arc<FoundRecord>, zone: &Zone, width: u16) -> Self {
+        let mut detail = Self { record: found.clone(), width, lines: Vec::new() };
+        let record = found.borrow();
         let time = record.timestamp_ms.map_or("none".to_owned(), |ms| {
             let is_of_broker = record.timestamp_type() == TimestampType::LogAppendTime;
             let set_by = if is_of_broker { "broker" } else { "producer" };
             format!("{} (set by the {set_by})", zone.exact(Time(ms), Time::default()))
         });
         detail.push(vec![(TokenKind::Punctuation, "time  ".to_owned()), (TokenKind::Plain, time)]);
-        let (key, value) = display::contents(&record);
-        detail.section("Key", &key, record.key);
+        let (key, value) = found.contents();
+        detail.section("Key", &key, record.key, &found.decoded.key);
         if record.headers.len() > 0 {
             detail.lines.push(DetailLine::Heading(format!("Headers: {}", record.headers.len())));
         }
@@ -64,17 +64,26 @@ impl RecordDetail {
         if record.headers.len() > HEADERS_MAX {
             detail.lines.push(DetailLine::Omitted(format!("only the first {HEADERS_MAX} are shown")));
         }
-        detail.section("Value", &value, record.value);
+        detail.section("Value", &value, record.value, &found.decoded.value);
         detail
     }
 
-    fn section(&mut self, name: &str, content: &Content<'_>, bytes: Option<&[u8]>) {
+    fn section(&mut self, name: &str, content: &Content<'_>, bytes: Option<&[u8]>, decoded: &Decoded) {
         let formatted = content.formatted();
+        let format = match &decoded.outcome {
+            Outcome::Json { id: Some(id), message, .. } => {
+                format!("schema {id}{}", message.name().map(|name| format!(", {name}")).unwrap_or_default())
+            }
+            _ => formatted.format.to_owned(),
+        };
         self.lines.push(DetailLine::Heading(match bytes {
-            Some(bytes) => format!("{name}: {}, {}", formatted.format, clock::bytes(bytes.len() as u64)),
+            Some(bytes) => format!("{name}: {format}, {}", clock::bytes(bytes.len() as u64)),
             None if name == "Value" => "Value: null (tombstone)".to_owned(),
             None => format!("{name}: null"),
         }));
+        if let Some(reason) = decoded.failure() {
+            self.push(vec![(TokenKind::Problem, format!("not decoded: {reason}"))]);
+        }
         formatted.lines.into_iter().for_each(|line| self.push(line));
         if formatted.is_cut {
             let shown = clock::bytes(FORMATTED_BYTES as u64);

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use kr_client::{ConsumedRecord, StartAt};
+use kr_client::StartAt;
+use kr_records::display::FoundRecord;
 use kr_records::search::{SearchProgress, SearchRequest, SearchStart};
 
 use super::record_detail::RecordDetail;
@@ -90,7 +91,7 @@ impl RecordBrowser {
     }
 
     /// Returns the record of a row.
-    pub fn row(&self, index: usize) -> Option<&Arc<ConsumedRecord>> {
+    pub fn row(&self, index: usize) -> Option<&Arc<FoundRecord>> {
         let records = &self.found()?.records;
         records.get(if self.from.is_some() { index } else { records.len().checked_sub(index + 1)? })
     }

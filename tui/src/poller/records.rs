@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::{Client, Error, Options};
-use kr_records::search::{Search, SearchRequest};
+use kr_records::search::{ConfiguredRegistry, Search, SearchRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
@@ -20,6 +20,7 @@ const REPORT_GAP: Duration = Duration::from_millis(100);
 /// Starts a search. Dropping the returned value cancels it.
 pub fn start(
     options: Options,
+    registry: ConfiguredRegistry,
     serial: u64,
     request: SearchRequest,
     sender: mpsc::Sender<Msg>,
@@ -30,7 +31,7 @@ pub fn start(
         Ok(runtime) => runtime.block_on(async {
             tokio::select! {
                 _ = cancelled => {}
-                () = run(options, request, &reporter) => {}
+                () = run(options, registry, request, &reporter) => {}
             }
         }),
         Err(error) => {
@@ -59,14 +60,20 @@ impl Reporter {
     }
 }
 
-async fn run(mut options: Options, request: SearchRequest, reporter: &Reporter) {
+async fn run(
+    mut options: Options,
+    registry: ConfiguredRegistry,
+    request: SearchRequest,
+    reporter: &Reporter,
+) {
     options.request_timeout = options.request_timeout.min(REQUEST_WAIT);
     options.connect_timeout = options.connect_timeout.min(REQUEST_WAIT);
     let failed = |error: Error| SearchState::Failed(convert::chain(&error));
-    let mut search = match async { Search::start(&Client::connect(options).await?, request).await }.await {
-        Ok(search) => search,
-        Err(error) => return reporter.report(failed(error), None).await,
-    };
+    let mut search =
+        match async { Search::start(&Client::connect(options).await?, request, registry).await }.await {
+            Ok(search) => search,
+            Err(error) => return reporter.report(failed(error), None).await,
+        };
     let (mut due, mut has_news) = (Instant::now(), true);
     let end = loop {
         tokio::select! {

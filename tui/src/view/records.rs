@@ -1,7 +1,7 @@
 //! Records page: the matches of a search with its progress and problems, the selected record, and the two inputs.
 
 use kr_client::ConsumedRecord;
-use kr_records::display::{self, TokenKind};
+use kr_records::display::{FoundRecord, TokenKind};
 use kr_records::search::{PartitionProblem, ProblemKind, SearchProgress, SearchStart};
 use kr_wire::fetch::IsolationLevel;
 use ratatui::Frame;
@@ -73,7 +73,8 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
     let from = browser.from.as_ref().map(|(text, _)| format!("from {text}"));
     let uncommitted =
         (request.isolation == IsolationLevel::ReadUncommitted).then(|| "with uncommitted".to_owned());
-    for condition in [from, uncommitted, query].into_iter().flatten() {
+    let raw = request.is_raw.then(|| "not decoded".to_owned());
+    for condition in [from, uncommitted, raw, query].into_iter().flatten() {
         pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }
     let note = match browser.is_following() {
@@ -98,6 +99,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
     if browser.is_running() && !found.pending.is_empty() {
         let ratio = found.offsets_read as f64 / found.offsets_total.max(1) as f64;
         let label = match found.pending[..] {
+            _ if found.waits_for_schema => "waiting for the schema registry".to_owned(),
             // The offsets of a partition that has not answered yet are not in the total.
             [id] if found.offsets_read == found.offsets_total => format!("waiting for partition {id}"),
             _ if found.offsets_read == found.offsets_total => {
@@ -159,6 +161,7 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
             }
         };
         let (text, tone) = match kind {
+            ProblemKind::Registry => (format!("! {reason}"), Tone::Bad),
             ProblemKind::Unreadable => (format!("! cannot read {subject}: {reason}"), Tone::Bad),
             ProblemKind::Stalled => (format!("! waiting for {subject}: {reason}"), Tone::Warn),
             ProblemKind::OpenTransaction => (format!("! {reason}; u shows them"), Tone::Warn),
@@ -205,16 +208,21 @@ fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &
     table.selected(Some(browser.position)).focused(!model.in_detail).draw(frame, area);
 }
 
-fn cells(model: &Model, record: &ConsumedRecord) -> Vec<Span<'static>> {
+fn cells(model: &Model, record: &FoundRecord) -> Vec<Span<'static>> {
     let theme = model.theme;
     let time = record.timestamp_ms.map(|ms| model.live.zone.exact(Time(ms), model.clock));
-    let (key, value) = display::contents(&record.borrow());
+    let (key, value) = record.contents();
+    let key_tone = if record.decoded.key.failure().is_some() { Tone::Warn } else { Tone::Note };
+    let value = match record.decoded.value.failure() {
+        Some(reason) => theme.span(format!("not decoded: {reason}"), Tone::Warn),
+        None => value.preview().map_or(theme.dim("null (tombstone)"), |value| theme.plain(value)),
+    };
     vec![
         theme.dim(time.unwrap_or("-".to_owned())),
         theme.plain(record.partition.to_string()),
         theme.plain(clock::count(record.offset.0)),
-        key.preview().map_or(theme.dim("null"), |key| theme.span(key, Tone::Note)),
-        value.preview().map_or(theme.dim("null (tombstone)"), |value| theme.plain(value)),
+        key.preview().map_or(theme.dim("null"), |key| theme.span(key, key_tone)),
+        value,
     ]
 }
 
@@ -225,6 +233,9 @@ fn why_empty(browser: &RecordBrowser) -> (String, Tone) {
     let text = match &browser.latest.state {
         SearchState::Failed(reason) => return (format!("cannot read records: {reason}"), Tone::Bad),
         SearchState::Running if browser.found().is_none() => "connecting",
+        SearchState::Running if browser.found().is_some_and(|found| found.waits_for_schema) => {
+            "waiting for the schema registry: v shows the stored bytes"
+        }
         SearchState::Running if is_reading && has_query => "no match so far",
         SearchState::Running if is_reading => "reading",
         SearchState::Running if browser.request.start == SearchStart::Follow => "waiting for new records",
@@ -244,7 +255,7 @@ fn record(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         Pane::new(theme, "No record selected").draw(frame, area);
         return;
     };
-    let ConsumedRecord { topic, partition, offset, .. } = &*detail.record;
+    let ConsumedRecord { topic, partition, offset, .. } = &detail.record.stored;
     let title = format!("{topic}-{partition}, offset {}", clock::count(offset.0));
     let inner = Pane::new(theme, title).focused(model.in_detail || !model.lists_records()).draw(frame, area);
     let line = |line: &DetailLine| match line {
@@ -266,6 +277,7 @@ fn tone_of(kind: TokenKind) -> Tone {
         TokenKind::Text => Tone::Good,
         TokenKind::Literal => Tone::Leader,
         TokenKind::Punctuation => Tone::Dim,
+        TokenKind::Problem => Tone::Warn,
     }
 }
 

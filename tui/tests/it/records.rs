@@ -6,6 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
 use kr_records::search::SearchProgress;
+use kr_registry::Registry;
+use kr_registry_server::MemoryRegistry;
+use kr_schema::Format;
 use kr_tui::model::records::{SearchState, SearchUpdate};
 use kr_tui::msg::{Cmd, Mouse, MouseAction, Msg, PollerCommand};
 use kr_tui::poller::records;
@@ -24,6 +27,7 @@ const DEADLINE: Duration = Duration::from_secs(60);
 struct Browser {
     robot: Robot,
     cluster: FakeCluster,
+    registry: Option<Registry>,
     messages: (mpsc::Sender<Msg>, mpsc::Receiver<Msg>),
     search: Option<oneshot::Sender<()>>,
 }
@@ -36,7 +40,7 @@ impl Browser {
             cluster.state().partition("orders", partition).leader = leader;
         }
         let robot = Robot::new(80, 24, Palette::Mono);
-        let mut browser = Self { robot, cluster, messages: mpsc::channel(64), search: None };
+        let mut browser = Self { robot, cluster, registry: None, messages: mpsc::channel(64), search: None };
         browser.produce(0..records);
         browser.robot.press(":").write("records orders").press("enter");
         browser
@@ -82,7 +86,13 @@ impl Browser {
                 Cmd::Poll(PollerCommand::Search(serial, request)) => {
                     let mut options = Options::default();
                     options.set_bootstrap(&self.cluster.bootstrap()).unwrap();
-                    self.search = Some(records::start(options, serial, *request, self.messages.0.clone()));
+                    self.search = Some(records::start(
+                        options,
+                        Ok(self.registry.clone()),
+                        serial,
+                        *request,
+                        self.messages.0.clone(),
+                    ));
                 }
                 Cmd::Poll(PollerCommand::CancelSearch) => self.search = None,
                 _ => {}
@@ -198,6 +208,42 @@ async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
     robot.press("-").expect("Records of orders");
 }
 
+/// Opens a topic with two Avro records of schema 1, and one that does not match it.
+fn open_avro(url: &str) -> Browser {
+    let mut browser = Browser::open(0);
+    let mut options = Options::default();
+    options.registry.urls = vec![kr_client::options::registry::RegistryUrl::parse(url).unwrap()];
+    browser.registry = Registry::new(&options).unwrap();
+    let mut builder = BatchBuilder::new(Offset(0));
+    for value in [&b"\0\0\0\0\x01\xff"[..], b"\0\0\0\0\x01\x52", b"\0\0\0\0\x01\x54"] {
+        builder.push(NOW.0, Some(b"k"), Some(value), &[]);
+    }
+    browser.cluster.state().partition("orders", 0).append(&builder.build()).unwrap();
+    browser
+}
+
+#[tokio::test]
+async fn records_with_a_schema_are_listed_searched_and_copied_as_json() {
+    let registry = MemoryRegistry::start();
+    let schema = r#"{"type":"record","name":"Order","fields":[{"name":"amount","type":"long"}]}"#;
+    registry.register("orders-value", Format::Avro, schema, &[]);
+    let mut browser = open_avro(&registry.url());
+    browser.complete().await.expect(r#"{"amount":42}"#).expect("not decoded: the data does not match");
+    let robot = browser.search("value.amount == 41").complete().await;
+    robot.expect("2 matches in 3 records").expect("--decode").press("enter").expect("Value: schema 1, 6");
+    robot.press("c");
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Copy(r#"{"amount":41}"#.to_owned())));
+    browser.press("esc esc v").complete().await.expect(r"\x00\x01T").expect("--raw");
+}
+
+#[tokio::test]
+async fn silent_registry_does_not_block_the_key_for_stored_bytes() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut browser = open_avro(&format!("http://{}", silent.local_addr().unwrap()));
+    browser.shows("waiting for the schema registry").await;
+    browser.press("v").complete().await.expect("3 records, all listed");
+}
+
 /// Returns a report of the robot's running search with this number of invented orders.
 fn report(robot: &Robot, count: i64) -> Msg {
     let order = |number: i64| {
@@ -205,7 +251,7 @@ fn report(robot: &Robot, count: i64) -> Msg {
         let value = format!(
             r#"{{"amount":{amount}.50,"customer":{{"name":"{name}","vip":true}},"items":[{{"sku":"A-{number}","quantity":2}}]}}"#
         );
-        Arc::new(ConsumedRecord {
+        let record = ConsumedRecord {
             topic: "orders".into(),
             partition: PartitionId((number * 5 % 12) as i32),
             offset: Offset(812_000 + number * 1_317),
@@ -214,7 +260,8 @@ fn report(robot: &Robot, count: i64) -> Msg {
             key: Some(format!("cart-{}", 4_100 + number * 13).into()),
             value: Some(value.into()),
             headers: vec![Header { key: "region".into(), value: Some("eu".into()) }],
-        })
+        };
+        Arc::new(record.into())
     };
     let found = SearchProgress {
         records: (0..count).map(order).collect(),

@@ -8,8 +8,18 @@ use super::ConsumeArgs;
 use crate::error::CliError;
 
 /// Returns the layout that the arguments select.
-pub fn record_layout(args: &ConsumeArgs, for_terminal: bool) -> Result<RecordLayout, CliError> {
-    if args.decode {
+pub fn record_layout(
+    args: &ConsumeArgs,
+    is_internal: bool,
+    for_terminal: bool,
+) -> Result<RecordLayout, CliError> {
+    if is_internal {
+        let selects_parts =
+            args.format.is_some() || args.truncate.is_some() || args.no_value || args.headers_only;
+        if selects_parts || args.schemas.names_schema() {
+            return Err(CliError::usage("--decode prints whole records of Kafka's internal topics")
+                .hint("leave out -f, --truncate, --no-value, --headers-only and schemas; -J prints JSON"));
+        }
         return Ok(if args.is_json() { RecordLayout::DecodedJson } else { RecordLayout::DecodedText });
     }
     if args.is_json() {

@@ -4,8 +4,9 @@
 //! `-g` joins a group; offsets are committed only with `--commit`. [`window`] parses start and end positions,
 //! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
 //! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
-//! [`share`] supports share groups, whose records are acknowledged individually.
+//! [`decoding`] selects the schemas of keys and values. [`share`] supports share groups, whose records are acknowledged individually.
 
+mod decoding;
 mod latest;
 mod layout;
 mod newest;
@@ -25,6 +26,7 @@ use kr_records::log_position::{check_offset, may_be_time};
 use kr_wire::fetch::IsolationLevel;
 
 use super::produce::PartitionerArg;
+use super::record_schemas::{self, RecordSchemaArgs};
 use super::topic::partition_set::PartitionSet;
 use super::topic::select::TopicSelection;
 use crate::commands::prelude::*;
@@ -112,9 +114,6 @@ pub struct ConsumeArgs {
     /// Output format: value or json
     #[arg(long, value_enum, value_name = "FORMAT")]
     pub(super) output: Option<RecordFormat>,
-    /// Print the records of Kafka's internal topics in readable form
-    #[arg(long, conflicts_with_all = ["format", "truncate", "no_value", "headers_only"])]
-    pub(super) decode: bool,
     /// In JSON output, embed keys and values that are JSON themselves
     #[arg(long)]
     pub(super) json_values: bool,
@@ -139,11 +138,20 @@ pub struct ConsumeArgs {
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     pub(super) rate: Option<Rate>,
+    /// Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    #[arg(long, help_heading = record_schemas::HEADING)]
+    pub(super) decode: bool,
+    /// Print the stored bytes, also at a terminal
+    #[arg(long, alias = "no-decode", help_heading = record_schemas::HEADING)]
+    #[arg(conflicts_with_all = ["decode", "value_schema", "key_schema", "json_style"])]
+    pub(super) raw: bool,
+    #[command(flatten)]
+    pub(super) schemas: RecordSchemaArgs,
 }
 
 /// Options that conflict with share groups: their leaders decide which records to deliver, and filtered records would
 /// be withheld from other members.
-const NOT_SHARED: [&str; 11] = [
+const NOT_SHARED: [&str; 10] = [
     "group",
     "partitions",
     "offset",
@@ -154,7 +162,6 @@ const NOT_SHARED: [&str; 11] = [
     "key",
     "rate",
     "uncommitted",
-    "decode",
 ];
 
 const AFTER_HELP: &str = "\
@@ -163,6 +170,7 @@ Examples:
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
   kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
   kr consume prices --latest-per-key -f '%k=%v\\n'
+  kr consume orders --decode | jq .amount
   kr consume jobs --share workers --ack release -n 10
   kr tail orders payments";
 
@@ -236,19 +244,12 @@ pub async fn tail(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, 
 }
 
 /// Runs `kr consume`.
-pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
-    let layout = layout::record_layout(&args, context.io.stdout_is_terminal)?;
-    let selection = RecordSelection {
-        key: args.key.clone(),
-        filter: args.filter(now)?,
-        limit: args.count,
-        partition_limit: args.per_partition,
-    };
-    let mut run =
-        Run::new(RecordOutput::new(layout, selection, args.rate.map(RateLimiter::new)), args.follow);
+    let filter = args.filter(now)?;
     let topics = topics(&args, context).await?;
+    let mut run = start(&mut args, filter, &topics, context).await?;
     let client = context.client_for(args.operations()).await?;
     let options = ConsumerOptions {
         isolation: args.isolation(),
@@ -294,10 +295,42 @@ pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliEr
         () = deadline => EndReason::Reached,
     };
     run.finish(end, context)?;
+    decoding::summarize(&args, &run.output, context);
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
         context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
     }
     Ok(if end == EndReason::Interrupted { Exit::INTERRUPTED } else { run.exit() })
+}
+
+/// Creates the run. If keys have a schema, `--key` no longer selects a partition, because its bytes are unknown.
+async fn start(
+    args: &mut ConsumeArgs,
+    filter: Option<Filter>,
+    topics: &[Arc<str>],
+    context: &mut Context,
+) -> Result<Run, CliError> {
+    let is_internal = decoding::is_internal(args, topics);
+    let layout = layout::record_layout(args, is_internal, context.io.stdout_is_terminal)?;
+    let selection = RecordSelection {
+        key: args.key.clone(),
+        filter,
+        limit: args.count,
+        partition_limit: args.per_partition,
+    };
+    let mut output = RecordOutput::new(layout, selection, args.rate.map(RateLimiter::new));
+    if !is_internal {
+        output.decoder = decoding::decoder(args, context).await?;
+    }
+    let mut run = Run::new(output, args.follow, args.commit || args.share.is_some());
+    for topic in topics.iter().filter(|_| args.key.is_some()) {
+        match run.output.decoder.decodes_keys_of(topic).await {
+            Ok(false) => continue,
+            Ok(true) => args.partitioner = PartitionerArg::Random,
+            Err(error) => run.lose_registry(error, context)?,
+        }
+        break;
+    }
+    Ok(run)
 }
 
 /// Returns the topics with these names, or those that match the pattern.
@@ -332,7 +365,7 @@ async fn read_without_group(
     check_start(client, args, &plans, selection.window.start, options.isolation).await?;
     if let Some(count) = args.tail {
         let found = tokio::select! {
-            found = newest::records(client, &plans, count, &options, run.output.selection()) => found?,
+            found = newest::records(client, &plans, count, &options, run, context) => found?,
             () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         let is_enough = tokio::select! {

@@ -13,9 +13,10 @@ use kr_client::{
     Chunk, Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan,
     StartAt,
 };
-use kr_records::output::RecordSelection;
 use kr_wire::ids::Offset;
 
+use super::run::Run;
+use crate::context::Context;
 use crate::error::CliError;
 
 /// Number of additional offsets in the first window, for a few transaction markers.
@@ -55,7 +56,8 @@ pub async fn records(
     plans: &[ReadPlan],
     count: usize,
     options: &ConsumerOptions,
-    selection: &RecordSelection,
+    run: &mut Run,
+    context: &mut Context,
 ) -> Result<Newest, CliError> {
     let whole =
         |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
@@ -92,9 +94,10 @@ pub async fn records(
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
             let (topic_partition, read) = match event {
-                ReadEvent::Records(chunk) => {
-                    (chunk.topic_partition.clone(), add_records(&mut newest, &chunk, count, selection))
-                }
+                ReadEvent::Records(chunk) => (
+                    chunk.topic_partition.clone(),
+                    add_records(&mut newest, &chunk, count, run, context).await,
+                ),
                 ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
                 ReadEvent::Notice { topic_partition, notice } => {
                     found.notices.push((topic_partition, notice));
@@ -119,17 +122,20 @@ pub async fn records(
 }
 
 /// Adds the selected records of a chunk that are among the newest `count`. Returns the number of selected records.
-fn add_records(
+async fn add_records(
     newest: &mut BinaryHeap<Reverse<Ranked>>,
     chunk: &Chunk,
     count: usize,
-    selection: &RecordSelection,
+    run: &mut Run,
+    context: &mut Context,
 ) -> Result<usize, Error> {
     let mut matching = 0;
     for batch in &chunk.batches {
         for record in batch.open()?.records() {
             let record = record?;
-            if !selection.matches(&record) {
+            // `--tail` does not commit, so an unavailable registry is only reported.
+            let _ = run.load_schemas(&record, context).await;
+            if !run.output.selects(&record) {
                 continue;
             }
             matching += 1;

@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 use kr_client::admin::TopicPartition;
 use kr_client::consume::{LogMarks, ReadNotice};
 use kr_client::{
-    Chunk, ConsumedRecord, Consumer, ErrorClass, ErrorCode, GroupConsumer, GroupEvent, ReadEvent,
+    Chunk, ConsumedRecord, Consumer, ErrorClass, ErrorCode, GroupConsumer, GroupEvent, ReadEvent, RecordRef,
 };
 use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordOutput};
+use kr_records::schemas::RecordField;
+use kr_schema::SchemaId;
 use kr_wire::ids::Offset;
 
 use super::notices;
@@ -20,6 +22,9 @@ use crate::signals;
 
 /// Interval between offset commits.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Time after which a group member that waits for the registry checks if a heartbeat is due.
+const HEARTBEAT_CHECK: Duration = Duration::from_millis(500);
 
 /// Reason for the end of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +75,9 @@ pub struct Run {
     unflushed: Option<(TopicPartition, Offset)>,
     /// True if the run continues after the end.
     follows: bool,
-    /// Reason why the first failed partition cannot be read.
+    /// True if printed records are committed or acknowledged.
+    commits: bool,
+    /// Reason why the first failed partition or schema cannot be read.
     lost: Option<Kind>,
     /// Offsets behind open transactions. They are reported if the run reaches its end.
     hidden: Vec<(TopicPartition, Range<Offset>)>,
@@ -78,8 +85,73 @@ pub struct Run {
 
 impl Run {
     /// Creates a run that has not read anything.
-    pub fn new(output: RecordOutput, follows: bool) -> Self {
-        Self { output, positions: BTreeMap::new(), unflushed: None, follows, lost: None, hidden: Vec::new() }
+    pub fn new(output: RecordOutput, follows: bool, commits: bool) -> Self {
+        Self {
+            output,
+            positions: BTreeMap::new(),
+            unflushed: None,
+            follows,
+            commits,
+            lost: None,
+            hidden: Vec::new(),
+        }
+    }
+
+    /// Loads the schemas that a record needs.
+    pub async fn load_schemas(
+        &mut self,
+        record: &RecordRef<'_>,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        while let Some(schema) = self.output.missing_schema(record) {
+            self.load_schema(schema, context).await?;
+        }
+        Ok(())
+    }
+
+    async fn load_schema(
+        &mut self,
+        schema: (RecordField, SchemaId),
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        self.output.decoder.load(schema).await.or_else(|error| self.lose_registry(error, context))
+    }
+
+    /// Reports a failure of the registry. A run that commits ends, so that its group gets the records again. Other runs
+    /// print them undecoded.
+    pub fn lose_registry(
+        &mut self,
+        error: kr_registry::Error,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        let error = CliError::from(error);
+        if self.commits {
+            return Err(error.hint(
+                "the group will read the remaining records again; --raw reads them without the registry",
+            ));
+        }
+        self.lost.get_or_insert(error.kind);
+        context.print_failures(&[Failure::of_command(&error)]);
+        context.warn("hint: records are printed undecoded; --raw reads them without the registry");
+        Ok(())
+    }
+
+    /// Loads a schema while sending the heartbeats of a group member. Gives up if it loses its partitions.
+    async fn load_with_heartbeats(
+        &mut self,
+        schema: (RecordField, SchemaId),
+        mut member: Option<&mut GroupConsumer>,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        let mut loading = std::pin::pin!(self.load_schema(schema, context));
+        loop {
+            if let Ok(loaded) = tokio::time::timeout(HEARTBEAT_CHECK, &mut loading).await {
+                return loaded;
+            }
+            if !pause_with_heartbeats(member.as_deref_mut(), Duration::ZERO).await? {
+                return Ok(());
+            }
+        }
     }
 
     /// Reports that a topic or partition can no longer be read. The others continue.
@@ -329,6 +401,11 @@ impl Run {
                     Ok(BatchStop::End) => break,
                     Ok(BatchStop::Limit) => return Ok(PrintResult::Enough),
                     Ok(BatchStop::Pause(pause)) => pause,
+                    Ok(BatchStop::Schema(schema)) => {
+                        self.flush(context)?;
+                        self.load_with_heartbeats(schema, member.as_deref_mut(), context).await?;
+                        Duration::ZERO
+                    }
                     Err(OutputError::Batch(error)) => return self.lose_rest(chunk, &error, context),
                     Err(error) => return Err(error.into()),
                 };

@@ -124,7 +124,7 @@ impl Work {
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
                 ShareEvent::Records(chunk) => {
-                    if self.print(chunk, run, context)? {
+                    if self.print(chunk, run, context).await? {
                         return Ok(EndReason::Counted);
                     }
                 }
@@ -141,9 +141,14 @@ impl Work {
     }
 
     /// Prints records and records their acknowledgement. Returns true if there are enough.
-    fn print(&mut self, chunk: ShareChunk, run: &mut Run, context: &mut Context) -> Result<bool, CliError> {
+    async fn print(
+        &mut self,
+        chunk: ShareChunk,
+        run: &mut Run,
+        context: &mut Context,
+    ) -> Result<bool, CliError> {
         let mut printed = None;
-        let appended = append_records(&chunk, run, &mut printed);
+        let appended = append_records(&chunk, run, &mut printed, context).await;
         run.flush(context)?;
         let is_enough = run.output.is_complete();
         // The acquired range may end with offsets without records, such as transaction markers. They are acknowledged
@@ -167,10 +172,16 @@ impl Work {
 }
 
 /// Appends records to the output until there are enough, and stores the offset of the last one.
-fn append_records(chunk: &ShareChunk, run: &mut Run, last: &mut Option<Offset>) -> Result<(), CliError> {
+async fn append_records(
+    chunk: &ShareChunk,
+    run: &mut Run,
+    last: &mut Option<Offset>,
+    context: &mut Context,
+) -> Result<(), CliError> {
     for batch in &chunk.batches {
         for record in batch.open()?.records() {
             let record = record?;
+            run.load_schemas(&record, context).await?;
             run.output.append(&record, LogMarks::default())?;
             *last = Some(record.offset);
             if run.output.is_complete() {

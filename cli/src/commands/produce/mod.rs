@@ -1,8 +1,9 @@
 //! `kr produce`: writes records from standard input or files with acks=all and idempotence, optionally in a
 //! transaction.
 //!
-//! [`kr_records`] converts the input to records and sends them; [`report`] presents the results.
+//! [`kr_records`] converts the input to records and sends them; [`encoding`] selects schemas, and [`report`] presents the results.
 
+mod encoding;
 mod report;
 
 use std::path::PathBuf;
@@ -103,6 +104,8 @@ pub struct ProduceArgs {
     /// Output format of the summary
     #[arg(short = 'o', long = "output", value_enum, default_value_t, value_name = "FORMAT")]
     output: Format,
+    #[command(flatten)]
+    encoding: encoding::EncodingArgs,
 }
 
 const AFTER_HELP: &str = "\
@@ -110,6 +113,7 @@ Examples:
   kr produce orders -K : < orders.txt
   kr consume orders -J | kr produce orders-copy -J --ignore partition
   kr produce orders -f '%k\\t%T\\t%v\\n' --txn import-1 orders.tsv
+  kr produce orders --encode < orders.jsonl
   kr produce images --file-per-record --file-key logo.png icon.png";
 
 fn after_long_help() -> String {
@@ -295,6 +299,7 @@ impl ProduceArgs {
             empty_is_null: self.empty_is_null,
             is_json: self.json,
             ignored: self.ignore.iter().map(|field| Ignored::from(*field)).collect(),
+            encodes_values: self.encoding.encodes_values(),
             is_binary: self.binary,
         })
     }
@@ -344,14 +349,13 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     let cut = args.cut()?;
     let topic = args.topic(&cut)?;
     let recipe = args.recipe(topic.clone())?;
+    let mut encoder = args.encoding.encoder(args.json, context).await?;
     let client = context.client_for(&[Operation::PRODUCE]).await?;
     if let Some(topic) = &topic {
-        // Detect a mistyped topic before reading the input.
-        for (_, described) in client.describe_topics(&[topic]).await? {
-            described.map_err(|error| match error.unknown_resource() {
-                Some(_) => CliError::from(error).hint("create it with `kr topic create`"),
-                None => error.into(),
-            })?;
+        check_topic(&client, topic).await?;
+        // JSON lines may name their own schemas, so the subjects of the topic need not exist.
+        if !args.json {
+            encoder.prepare(topic).await?;
         }
     }
     let options = producer_options(&args, context.global.timeout);
@@ -365,6 +369,7 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     };
     let mut feed = RecordFeed {
         producer,
+        encoder,
         limits: SizeLimits::new(&client),
         limiter: args.rate.map(RateLimiter::new),
         deliveries: Deliveries::default(),
@@ -394,6 +399,17 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let exit = print_results(feed, &args, context).await?;
     fed.map(|()| exit)
+}
+
+/// Detects a mistyped topic before the input is read.
+async fn check_topic(client: &Client, topic: &str) -> Result<(), CliError> {
+    for (_, described) in client.describe_topics(&[topic]).await? {
+        described.map_err(|error| match error.unknown_resource() {
+            Some(_) => CliError::from(error).hint("create it with `kr topic create`"),
+            None => error.into(),
+        })?;
+    }
+    Ok(())
 }
 
 /// Commits the transaction if the whole input was written, and aborts it otherwise. Updates the results of its records.
@@ -444,6 +460,10 @@ async fn send_input(
         FeedError::Invalid { .. } if is_json => CliError::failed(error.to_string())
             .hint("-J expects records as `kr consume -J` prints them; for other JSON leave -J out"),
         FeedError::Invalid { .. } => CliError::failed(error.to_string()),
+        FeedError::Unencoded { origin, error } => {
+            let error = CliError::from(*error);
+            CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }
+        }
         FeedError::Producer(error) => error.into(),
     })
 }

@@ -129,7 +129,8 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
     };
     let supervisor = dev_name.and_then(|name| crate::commands::dev::supervisor(context, &name));
     let environment = context.environment.clone();
-    let runner = CommandRunner { global, config, environment, client: client.clone(), supervisor };
+    let registry = context.registry().map_err(|error| crate::error::with_causes(&error).into());
+    let runner = CommandRunner { global, config, environment, client: client.clone(), registry, supervisor };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
 }
 

@@ -1,0 +1,110 @@
+//! Options of `kr produce` that encode JSON with a schema, and the hints for their errors.
+
+use kr_records::schemas::{
+    EncodeError, EncoderOptions, FieldRule, IdPlace, RecordEncoder, RecordField, SchemaChoice, SchemaName,
+};
+
+use crate::commands::prelude::*;
+use crate::commands::record_schemas::{HEADING, RecordSchemaArgs};
+use crate::error::with_causes;
+
+/// Options for encoding.
+#[derive(Debug, Args)]
+pub struct EncodingArgs {
+    /// Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
+    #[arg(long, help_heading = HEADING)]
+    encode: bool,
+    #[command(flatten)]
+    schemas: RecordSchemaArgs,
+    /// Place of the schema id in a record [default: prefix, or as in a line of -J]
+    #[arg(long, value_enum, value_name = "PLACE", help_heading = HEADING)]
+    schema_id_in: Option<IdPlaceArg>,
+}
+
+/// `--schema-id-in`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum IdPlaceArg {
+    /// Before the data, as Confluent's serializers do by default
+    Prefix,
+    /// In the headers __key_schema_id and __value_schema_id
+    Header,
+    /// Nowhere: write only the data
+    None,
+}
+
+impl EncodingArgs {
+    /// Returns true if the options select a schema for the values.
+    pub fn encodes_values(&self) -> bool {
+        self.encode || self.schemas.schema(RecordField::Value).is_some()
+    }
+
+    /// Returns the encoder. `reads_json_lines` is true if the input may name schemas itself.
+    pub async fn encoder(
+        &self,
+        reads_json_lines: bool,
+        context: &mut Context,
+    ) -> Result<RecordEncoder, CliError> {
+        let schemas = &self.schemas;
+        schemas.check(self.encode || reads_json_lines)?;
+        let registry = if self.encode {
+            let hint = "or name a local schema with --value-schema FILE";
+            Some(context.required_registry().map_err(|error| error.hint(hint))?)
+        } else if schemas.names_schema() {
+            context.registry()?
+        } else if reads_json_lines {
+            // Most lines need no registry, so its settings must not stop them.
+            context.registry().unwrap_or_else(|error| {
+                context.warn(&format!("warning: the schema registry is not used: {}", with_causes(&error)));
+                None
+            })
+        } else if schemas.has_style() || self.schema_id_in.is_some() {
+            return Err(CliError::usage("--json-style and --schema-id-in need --encode or a schema"));
+        } else {
+            None
+        };
+        let is_file = |field| matches!(schemas.schema(field), Some(SchemaName::File(_)));
+        if registry.is_none()
+            && !reads_json_lines
+            && self.schema_id_in.is_none()
+            && RecordField::BOTH.into_iter().any(is_file)
+        {
+            context.note("no schema registry is configured, so the records get no schema id");
+        }
+        let place = self.schema_id_in.map(|place| match place {
+            IdPlaceArg::Prefix => IdPlace::Prefix,
+            IdPlaceArg::Header => IdPlace::Header,
+            IdPlaceArg::None => IdPlace::Nowhere,
+        });
+        let mut options =
+            EncoderOptions { registry, place, style: schemas.style(), ..EncoderOptions::default() };
+        for field in RecordField::BOTH {
+            let default = if self.encode { SchemaChoice::OfTopic } else { SchemaChoice::OfLine };
+            let schema = schemas.load(field, context).await?.unwrap_or(default);
+            options.rules[field] = FieldRule { schema, message: schemas.message(field).map(str::to_owned) };
+        }
+        Ok(RecordEncoder::new(options))
+    }
+}
+
+impl From<EncodeError> for CliError {
+    fn from(error: EncodeError) -> Self {
+        let failed = CliError::failed(error.to_string());
+        match error {
+            EncodeError::Registry(error) => error.into(),
+            EncodeError::Data(..) => failed,
+            EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
+            EncodeError::Empty(_) => {
+                failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")
+            }
+            EncodeError::NoRegistry(_) => {
+                failed.hint("name one with --schema-registry-url, or set it in the context")
+            }
+            EncodeError::NoSchema(field) => {
+                failed.hint(format!("name the same schema with --{field}-schema"))
+            }
+            EncodeError::NotRegistered(..) => failed.hint(
+                "register it with `kr schema register`, or write data without an id with --schema-id-in none",
+            ),
+        }
+    }
+}

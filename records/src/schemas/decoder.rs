@@ -1,0 +1,265 @@
+//! Decodes keys and values to JSON, for `kr consume` and for the search of `kr tui`.
+//!
+//! Decoding never waits. The caller asks for the [missing](RecordDecoder::missing) schema of a record, and
+//! [loads](RecordDecoder::load) it first. Each schema is requested once, whether the registry has it or not.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use kr_client::{ErrorClass, RecordRef};
+use kr_registry::{Registry, Version};
+use kr_schema::{DataError, Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
+
+use super::decoded::{DecodedRecord, Fields, Outcome, RecordField};
+use crate::decode::TOPICS;
+
+/// Number of unknown ids after which no further ids of keys, or of values, are requested. Other binary data looks like a
+/// frame with a new id again and again.
+const UNKNOWN_IDS_MAX: usize = 100;
+
+/// Pause before a reader that follows asks an unavailable registry again. The client pauses longer after a timeout.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+/// Sizes of a 64-bit number and of a UUID. Such keys often start like a frame.
+const BINARY_KEY_BYTES: [usize; 2] = [8, 16];
+
+/// Headers in which Apicurio 2 has its ids.
+const APICURIO_HEADERS: Fields<&str> =
+    Fields { key: "apicurio.key.globalId", value: "apicurio.value.globalId" };
+
+/// Schema for all keys or all values, whatever their frames say.
+#[derive(Clone, Debug)]
+pub struct FixedSchema {
+    /// The schema.
+    pub schema: Arc<Schema>,
+    /// Protobuf message. By default, it is the one that the frame names, or else the first.
+    pub message: Message,
+}
+
+/// Sources of schemas, and the form of the results. The default decodes nothing.
+#[derive(Clone, Debug, Default)]
+pub struct DecoderOptions {
+    /// Registry of the ids in the records.
+    pub registry: Option<Registry>,
+    /// Schemas that replace the registry.
+    pub fixed: Fields<Option<FixedSchema>>,
+    /// Spelling of values.
+    pub style: JsonStyle,
+    /// True if a binary value without a schema id is a failure.
+    pub expects_schemas: bool,
+    /// True if an unavailable registry is asked again later.
+    pub retries: bool,
+}
+
+/// Decoder with the schemas that it has loaded, and the result for the last record.
+#[derive(Debug, Default)]
+pub struct RecordDecoder {
+    options: DecoderOptions,
+    /// Schemas, or the reasons why the registry did not provide them.
+    schemas: BTreeMap<SchemaId, Result<Arc<Schema>, String>>,
+    unknown_ids: Fields<usize>,
+    /// Last error of the registry with its time, unless it has answered since.
+    outage: Option<(kr_registry::Error, Instant)>,
+    /// True if the registry has denied access to the schema of a value.
+    is_denied: bool,
+    /// True if the last data with a fixed schema had no frame.
+    is_unframed: Fields<bool>,
+    has_skipped_frames: bool,
+    decoded: DecodedRecord,
+}
+
+impl RecordDecoder {
+    /// Creates a decoder that has loaded nothing.
+    pub fn new(options: DecoderOptions) -> Self {
+        Self { options, ..Self::default() }
+    }
+
+    /// Returns the result of the last calls of [`RecordDecoder::decode`].
+    pub fn decoded(&self) -> &DecodedRecord {
+        &self.decoded
+    }
+
+    /// Returns the error of the registry while it is unavailable.
+    pub fn outage(&self) -> Option<&kr_registry::Error> {
+        self.outage.as_ref().map(|(error, _)| error)
+    }
+
+    /// Returns true if a value had a schema id, but there is no registry.
+    pub fn has_skipped_frames(&self) -> bool {
+        self.has_skipped_frames
+    }
+
+    /// Returns true if the keys of a topic are known to have a schema. Fails if the registry is unavailable.
+    pub async fn decodes_keys_of(&mut self, topic: &str) -> Result<bool, kr_registry::Error> {
+        let (None, Some(registry)) = (&self.options.fixed.key, &self.options.registry) else {
+            return Ok(self.options.fixed.key.is_some());
+        };
+        match registry.version(&RecordField::Key.subject(topic), Version::Latest).await {
+            Err(error) if error.is_unavailable() => {
+                self.outage = Some((error.clone(), Instant::now()));
+                Err(error)
+            }
+            found => Ok(found.is_ok()),
+        }
+    }
+
+    /// Returns a schema that must be loaded before these fields of a record can be decoded.
+    pub fn missing(&self, record: &RecordRef<'_>, fields: Fields<bool>) -> Option<(RecordField, SchemaId)> {
+        self.options.registry.as_ref()?;
+        let is_paused = |(_, since): &(_, Instant)| !self.options.retries || since.elapsed() < RETRY_PAUSE;
+        RecordField::BOTH.into_iter().find_map(|field| {
+            let is_asked = self.options.fixed[field].is_none() && self.unknown_ids[field] < UNKNOWN_IDS_MAX;
+            let data = field.of(record).filter(|_| fields[field] && is_asked)?;
+            let id = frame(record, field, data).ok()?.id;
+            let is_missing = !self.schemas.contains_key(&id) && !self.outage.as_ref().is_some_and(is_paused);
+            (is_missing && !is_internal(record)).then_some((field, id))
+        })
+    }
+
+    /// Requests a missing schema. Cancel safe.
+    ///
+    /// Fails if the records are not at fault: when the registry becomes unavailable, and when it first denies access.
+    pub async fn load(&mut self, (field, id): (RecordField, SchemaId)) -> Result<(), kr_registry::Error> {
+        let Some(registry) = &self.options.registry else { return Ok(()) };
+        let found = registry.schema(id).await;
+        if let Some(error) = found.as_ref().err().filter(|error| error.is_unavailable()) {
+            let is_new = self.outage.replace((error.clone(), Instant::now())).is_none();
+            return if is_new { Err(error.clone()) } else { Ok(()) };
+        }
+        self.outage = None;
+        self.unknown_ids[field] += usize::from(found.is_err());
+        self.schemas.insert(id, found.clone().map_err(|error| error.to_string()));
+        match found {
+            Err(error)
+                if error.class() == ErrorClass::Denied && field == RecordField::Value && !self.is_denied =>
+            {
+                self.is_denied = true;
+                Err(error)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Decodes these fields of a record. The result for the other field remains as it is.
+    pub fn decode(&mut self, record: &RecordRef<'_>, fields: Fields<bool>) -> &DecodedRecord {
+        for field in RecordField::BOTH.into_iter().filter(|field| fields[*field]) {
+            self.decoded[field].json.clear();
+            self.decoded[field].outcome = Outcome::Stored;
+            let Some(data) = field.of(record) else { continue };
+            let outcome = match self.options.fixed[field] {
+                Some(_) => self.with_fixed_schema(record, field, data),
+                None => self.with_registry(record, field, data),
+            };
+            let decoded = &mut self.decoded[field];
+            match outcome {
+                Ok(outcome) => decoded.outcome = outcome,
+                Err(reason) => decoded.fail(data, reason),
+            }
+            kr_text::json::escape_from(&mut decoded.json, 0);
+        }
+        &self.decoded
+    }
+
+    fn with_registry(
+        &mut self,
+        record: &RecordRef<'_>,
+        field: RecordField,
+        data: &[u8],
+    ) -> Result<Outcome, String> {
+        let frame = frame(record, field, data);
+        if self.options.registry.is_none() {
+            self.has_skipped_frames |= field == RecordField::Value && frame.is_ok() && !is_internal(record);
+            return Ok(Outcome::Stored);
+        }
+        if is_internal(record) {
+            return Ok(Outcome::Stored);
+        }
+        let expects_schema = self.options.expects_schemas && field == RecordField::Value;
+        let reason = match frame {
+            Ok(frame) => match self.with_id(&frame, field) {
+                Ok(outcome) => return Ok(outcome),
+                Err(reason) => reason,
+            },
+            Err(FrameError::Absent) if last_header(record, APICURIO_HEADERS[field]).is_some() => {
+                return Err("the schema id is in a header of Apicurio 2, which is not supported".to_owned());
+            }
+            Err(FrameError::Absent) if !expects_schema || is_text(data) => return Ok(Outcome::Stored),
+            Err(FrameError::IdZero) if !expects_schema && data.len() <= 8 => return Ok(Outcome::Stored),
+            Err(error) => error.to_string(),
+        };
+        let is_plain_key = field == RecordField::Key
+            && BINARY_KEY_BYTES.contains(&data.len())
+            && last_header(record, field.header()).is_none();
+        if is_plain_key { Ok(Outcome::Stored) } else { Err(reason) }
+    }
+
+    fn with_id(&mut self, frame: &Frame<'_>, field: RecordField) -> Result<Outcome, String> {
+        let (id, style) = (frame.id, self.options.style);
+        match self.schemas.get(&id) {
+            Some(Ok(schema)) => {
+                let message =
+                    schema.decode_frame(frame, &Message::default(), style, &mut self.decoded[field].json);
+                let message =
+                    message.map_err(|error| format!("the data does not match schema {id}: {error}"))?;
+                Ok(Outcome::Json { id: Some(id), message, style })
+            }
+            Some(Err(reason)) => Err(reason.clone()),
+            None if self.outage.is_some() => {
+                Err(format!("cannot load schema {id}: the registry is unavailable"))
+            }
+            None => {
+                Err(format!("schema {id} was not requested, because {UNKNOWN_IDS_MAX} other ids have failed"))
+            }
+        }
+    }
+
+    /// Decodes data with or without a frame. Avro without one can start like a frame, so the form of the previous record is
+    /// tried first.
+    fn with_fixed_schema(
+        &mut self,
+        record: &RecordRef<'_>,
+        field: RecordField,
+        data: &[u8],
+    ) -> Result<Outcome, String> {
+        let Some(FixedSchema { schema, message }) = &self.options.fixed[field] else {
+            return Ok(Outcome::Stored);
+        };
+        let (style, json) = (self.options.style, &mut self.decoded[field].json);
+        let mut attempt = |frame: Option<&Frame<'_>>| -> Result<Outcome, DataError> {
+            let message = match frame {
+                Some(frame) => schema.decode_frame(frame, message, style, json)?,
+                None => schema.decode(data, message, style, json).map(|()| message.clone())?,
+            };
+            Ok(Outcome::Json { id: frame.map(|frame| frame.id), message, style })
+        };
+        let outcome = match frame(record, field, data) {
+            Ok(frame) if self.is_unframed[field] => attempt(None).or_else(|_| attempt(Some(&frame))),
+            Ok(frame) => attempt(Some(&frame)).or_else(|error| attempt(None).map_err(|_| error)),
+            Err(FrameError::Absent) => attempt(None),
+            Err(other) => attempt(None)
+                .map_err(|error| DataError { reason: format!("{}; {other}", error.reason), ..error }),
+        };
+        if let Ok(Outcome::Json { id, .. }) = &outcome {
+            self.is_unframed[field] = id.is_none();
+        }
+        outcome.map_err(|error| format!("the data does not match the schema: {error}"))
+    }
+}
+
+fn frame<'a>(record: &RecordRef<'a>, field: RecordField, data: &'a [u8]) -> Result<Frame<'a>, FrameError> {
+    Frame::read(data, last_header(record, field.header()))
+}
+
+fn last_header<'a>(record: &RecordRef<'a>, name: &str) -> Option<&'a [u8]> {
+    record.headers.clone().filter(|(key, _)| *key == name.as_bytes()).last()?.1
+}
+
+/// Returns true for Kafka's internal topics, whose keys and values start with a version that looks like a frame.
+fn is_internal(record: &RecordRef<'_>) -> bool {
+    record.topic.starts_with("__") && TOPICS.contains(&&**record.topic)
+}
+
+fn is_text(data: &[u8]) -> bool {
+    !data.contains(&0) && std::str::from_utf8(data).is_ok()
+}

@@ -1,0 +1,275 @@
+//! Encodes the JSON keys and values of `kr produce`. It only reads from the registry.
+//!
+//! The schema of a field is the first of these: the one on the command line, the one that its JSON line names, and with
+//! `--encode` the latest of its topic. Null keys and tombstones stay null.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use kr_client::{Header, NewRecord};
+use kr_registry::files::LocalSchema;
+use kr_registry::{Registry, Version};
+use kr_schema::{DataError, JsonStyle, Message, SchemaError, SchemaId};
+
+use super::decoded::{Fields, RecordField};
+use super::name::NamedSchema;
+
+/// Place of the schema id in a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IdPlace {
+    /// Before the data.
+    Prefix,
+    /// In a header.
+    Header,
+    /// The record has no id.
+    Nowhere,
+}
+
+/// Note of `kr consume -J` on a key or value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FieldMark {
+    /// It is the JSON of data with a schema.
+    Decoded {
+        /// Id in its frame, if it had one.
+        id: Option<SchemaId>,
+        /// Name of its Protobuf message.
+        message: Option<String>,
+        /// Spelling of its values.
+        style: JsonStyle,
+    },
+    /// It could not be decoded, and is written as it was stored.
+    Undecoded,
+}
+
+/// Notes on key and value. Few lines have any, so they are boxed.
+pub type FieldMarks = Fields<Option<Box<FieldMark>>>;
+
+/// Schema that the command line selects for keys or values.
+#[derive(Debug, Default)]
+pub enum SchemaChoice {
+    /// None. Only the lines can name one.
+    #[default]
+    OfLine,
+    /// The latest version of the subject of the topic. Keys may have none.
+    OfTopic,
+    /// A schema of the registry.
+    Registered(NamedSchema),
+    /// A file. If there is a registry, its id is looked up in the subject of the topic.
+    File(LocalSchema),
+}
+
+/// Rule for keys or values.
+#[derive(Debug, Default)]
+pub struct FieldRule {
+    /// Schema.
+    pub schema: SchemaChoice,
+    /// Name of the Protobuf message. It replaces that of a line.
+    pub message: Option<String>,
+}
+
+/// Rules for all records.
+#[derive(Debug, Default)]
+pub struct EncoderOptions {
+    /// Registry, if one is configured.
+    pub registry: Option<Registry>,
+    /// Rules for keys and values.
+    pub rules: Fields<FieldRule>,
+    /// Place of the ids. By default, it is the header if the record has it, or else the prefix if there is an id.
+    pub place: Option<IdPlace>,
+    /// Spelling of the values that no line describes.
+    pub style: JsonStyle,
+}
+
+/// Reason why a key or value cannot be encoded.
+#[derive(Debug, thiserror::Error)]
+pub enum EncodeError {
+    /// The JSON does not match the schema.
+    #[error("invalid {0}: {1}")]
+    Data(RecordField, DataError),
+    /// The text is empty.
+    #[error("the {0} is empty, which is not JSON")]
+    Empty(RecordField),
+    /// The schema has no such message.
+    #[error("no Protobuf message for the {0}: {1}")]
+    Message(RecordField, SchemaError),
+    /// The line names a schema id, but there is no registry.
+    #[error("the {0} needs a schema registry, but none is configured")]
+    NoRegistry(RecordField),
+    /// The line was decoded from data without a frame.
+    #[error("the {0} was decoded with a schema that has no id")]
+    NoSchema(RecordField),
+    /// The local schema has no id.
+    #[error("the schema of the {0} is not registered in subject \"{1}\"")]
+    NotRegistered(RecordField, String),
+    /// The registry has failed, or lacks the schema.
+    #[error(transparent)]
+    Registry(#[from] kr_registry::Error),
+}
+
+/// Encoder with the schemas that it has loaded.
+#[derive(Debug, Default)]
+pub struct RecordEncoder {
+    options: EncoderOptions,
+    by_id: BTreeMap<SchemaId, NamedSchema>,
+    by_topic: Fields<BTreeMap<Arc<str>, Option<NamedSchema>>>,
+}
+
+impl RecordEncoder {
+    /// Creates an encoder that has loaded nothing.
+    pub fn new(options: EncoderOptions) -> Self {
+        Self { options, ..Self::default() }
+    }
+
+    /// Returns true if a record with these marks may need to be encoded.
+    pub fn applies_to(&self, marks: &FieldMarks) -> bool {
+        let applies = |field| {
+            marks[field].is_some() || !matches!(self.options.rules[field].schema, SchemaChoice::OfLine)
+        };
+        RecordField::BOTH.into_iter().any(applies)
+    }
+
+    /// Loads the schemas that the command line selects for a topic, and checks the names of their messages.
+    pub async fn prepare(&mut self, topic: &Arc<str>) -> Result<(), EncodeError> {
+        for field in RecordField::BOTH {
+            match self.selected(topic, field).await? {
+                Some(named) => _ = message(&named, field, self.options.rules[field].message.as_deref())?,
+                None if self.options.rules[field].message.is_some() => {
+                    let reason = format!("subject \"{}\" does not exist", field.subject(topic));
+                    return Err(EncodeError::Message(field, SchemaError::Invalid(reason)));
+                }
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the JSON of key and value by encoded data.
+    pub async fn encode(&mut self, record: &mut NewRecord, marks: &FieldMarks) -> Result<(), EncodeError> {
+        for (field, data) in [(RecordField::Key, &mut record.key), (RecordField::Value, &mut record.value)] {
+            let Some(json) = data else { continue };
+            let mark = marks[field].as_deref();
+            let Some(named) = self.schema_for(&record.topic, field, mark).await? else { continue };
+            let rule = &self.options.rules[field];
+            let (name, style) = match mark {
+                // The message of a line may be unknown to another schema.
+                Some(FieldMark::Decoded { message, style, .. }) => {
+                    let is_known = |name: &&String| named.schema.message(name).is_ok();
+                    (rule.message.as_ref().or(message.as_ref().filter(is_known)), *style)
+                }
+                _ => (rule.message.as_ref(), self.options.style),
+            };
+            let message = message(&named, field, name.map(String::as_str))?;
+            // Readers prefer the header, so an old one must not remain.
+            let count = record.headers.len();
+            record.headers.retain(|header| header.key != field.header());
+            let usual = if record.headers.len() < count { IdPlace::Header } else { IdPlace::Prefix };
+            let invalid = |error| EncodeError::Data(field, error);
+            let mut encoded = Vec::with_capacity(json.len());
+            match (self.options.place.unwrap_or(usual), named.id) {
+                (IdPlace::Prefix, Some(id)) => {
+                    named.schema.write_frame(id, &message, &mut encoded).map_err(invalid)?
+                }
+                (IdPlace::Header, Some(id)) => {
+                    let mut frame = Vec::new();
+                    named
+                        .schema
+                        .write_frame(named.guid.unwrap_or(id), &message, &mut frame)
+                        .map_err(invalid)?;
+                    record.headers.push(Header { key: field.header().into(), value: Some(frame.into()) });
+                }
+                (IdPlace::Prefix | IdPlace::Header, None) if self.options.place.is_some() => {
+                    return Err(EncodeError::NoRegistry(field));
+                }
+                _ => {}
+            }
+            match named.schema.encode(json, &message, style, &mut encoded) {
+                Ok(()) => {}
+                Err(_) if json.is_empty() => return Err(EncodeError::Empty(field)),
+                Err(error) => {
+                    let quoted = quoted(json).ok_or_else(|| invalid(error.clone()))?;
+                    named
+                        .schema
+                        .encode(&quoted, &message, style, &mut encoded)
+                        .map_err(|_| invalid(error))?;
+                }
+            }
+            *json = Bytes::from(encoded);
+        }
+        Ok(())
+    }
+
+    /// Returns the schema of a field, or `None` if it is written as it is.
+    async fn schema_for(
+        &mut self,
+        topic: &Arc<str>,
+        field: RecordField,
+        mark: Option<&FieldMark>,
+    ) -> Result<Option<NamedSchema>, EncodeError> {
+        use SchemaChoice::{File, OfLine, OfTopic};
+        match (mark, &self.options.rules[field].schema) {
+            (Some(FieldMark::Undecoded), _) => Ok(None),
+            (Some(FieldMark::Decoded { id: None, .. }), OfLine) => Err(EncodeError::NoSchema(field)),
+            (Some(FieldMark::Decoded { id: Some(id), .. }), OfLine | OfTopic) => {
+                if let Some(named) = self.by_id.get(id) {
+                    return Ok(Some(named.clone()));
+                }
+                let registry = self.options.registry.as_ref().ok_or(EncodeError::NoRegistry(field))?;
+                let named = NamedSchema::of_id(registry, *id).await?;
+                self.by_id.insert(*id, named.clone());
+                Ok(Some(named))
+            }
+            (Some(FieldMark::Decoded { id, .. }), File(file)) if self.options.registry.is_none() => {
+                Ok(Some(NamedSchema { schema: Arc::clone(&file.schema), id: *id, guid: None }))
+            }
+            _ => self.selected(topic, field).await,
+        }
+    }
+
+    /// Returns the schema that the command line selects for a field of a topic.
+    async fn selected(
+        &mut self,
+        topic: &Arc<str>,
+        field: RecordField,
+    ) -> Result<Option<NamedSchema>, EncodeError> {
+        if let Some(known) = self.by_topic[field].get(topic) {
+            return Ok(known.clone());
+        }
+        let (subject, registry) = (field.subject(topic), self.options.registry.as_ref());
+        let named = match &self.options.rules[field].schema {
+            SchemaChoice::OfLine => None,
+            SchemaChoice::Registered(named) => Some(named.clone()),
+            SchemaChoice::OfTopic => {
+                let registry = registry.ok_or(EncodeError::NoRegistry(field))?;
+                match NamedSchema::of_subject(registry, &subject, Version::Latest).await {
+                    Err(error) if field == RecordField::Key && error.is_not_found() => None,
+                    found => Some(found?),
+                }
+            }
+            SchemaChoice::File(file) => {
+                Some(match registry.filter(|_| self.options.place != Some(IdPlace::Nowhere)) {
+                    Some(registry) => {
+                        let version = registry.find(&subject, &file.schema).await?;
+                        let version = version.ok_or(EncodeError::NotRegistered(field, subject))?;
+                        NamedSchema::of_version(registry, &version).await?
+                    }
+                    None => NamedSchema { schema: Arc::clone(&file.schema), id: None, guid: None },
+                })
+            }
+        };
+        self.by_topic[field].insert(Arc::clone(topic), named.clone());
+        Ok(named)
+    }
+}
+
+fn message(named: &NamedSchema, field: RecordField, name: Option<&str>) -> Result<Message, EncodeError> {
+    name.map_or(Ok(Message::default()), |name| named.schema.message(name))
+        .map_err(|error| EncodeError::Message(field, error))
+}
+
+/// Returns text as a JSON string, so that a key with the schema `"string"` needs no quotes.
+fn quoted(text: &[u8]) -> Option<Vec<u8>> {
+    let text = std::str::from_utf8(text).ok()?;
+    let is_json = text.trim_start().starts_with(['{', '[', '"']) || text.trim() == "null";
+    if is_json { None } else { serde_json::to_vec(text).ok() }
+}

@@ -1,0 +1,18 @@
+//! Keys and values with schemas: [`RecordDecoder`] converts them to JSON, and [`RecordEncoder`] converts JSON back.
+//!
+//! The formats are in `kr-schema`, and the requests in `kr-registry`. This module decides which schema a record has, and what
+//! happens if it has none.
+
+mod decoded;
+mod decoder;
+mod encoder;
+mod name;
+#[cfg(test)]
+mod tests;
+
+pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
+pub use decoder::{DecoderOptions, FixedSchema, RecordDecoder};
+pub use encoder::{
+    EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, SchemaChoice,
+};
+pub use name::{NamedSchema, SchemaName};

@@ -1,0 +1,84 @@
+//! Names of schemas on the command line: a file, an id, or a subject with an optional version.
+
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::sync::Arc;
+
+use kr_registry::{Registry, SubjectVersion, Version};
+use kr_schema::{Schema, SchemaId};
+
+/// Extensions that make a name a file, even if it does not exist.
+const EXTENSIONS: [&str; 7] = ["avsc", "proto", "json", "desc", "pb", "binpb", "protoset"];
+
+/// Name of a schema.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SchemaName {
+    /// Local file.
+    File(PathBuf),
+    /// Id or GUID in the registry.
+    Id(SchemaId),
+    /// Version of a subject.
+    Subject(String, Version),
+}
+
+impl FromStr for SchemaName {
+    type Err = String;
+
+    /// Parses `FILE`, `ID` or `SUBJECT[@VERSION]`. A subject that looks like a file or an id needs its version.
+    fn from_str(text: &str) -> Result<Self, String> {
+        let path = Path::new(text);
+        let has_extension =
+            |known: &&str| path.extension().is_some_and(|found| found.eq_ignore_ascii_case(known));
+        if EXTENSIONS.iter().any(has_extension) || (text.contains('/') && !text.contains('@')) {
+            return Ok(Self::File(path.to_owned()));
+        }
+        match Version::split(text) {
+            ("", _) => Err("name a file, an id or a subject".to_owned()),
+            (subject, Some(version)) => Ok(Self::Subject(subject.to_owned(), version)),
+            (_, None) => Ok(match (text.parse(), text.parse()) {
+                (Ok(number), _) => Self::Id(SchemaId::Number(number)),
+                (_, Ok(guid)) => Self::Id(SchemaId::Guid(guid)),
+                _ => Self::Subject(text.to_owned(), Version::Latest),
+            }),
+        }
+    }
+}
+
+/// Schema with the ids that its registry has given it.
+#[derive(Clone, Debug)]
+pub struct NamedSchema {
+    /// The schema.
+    pub schema: Arc<Schema>,
+    /// Id for a prefix; `None` for a file.
+    pub id: Option<SchemaId>,
+    /// GUID, which a header has if the registry knows it.
+    pub guid: Option<SchemaId>,
+}
+
+impl NamedSchema {
+    /// Loads the schema with an id.
+    pub async fn of_id(registry: &Registry, id: SchemaId) -> Result<Self, kr_registry::Error> {
+        Ok(Self { schema: registry.schema(id).await?, id: Some(id), guid: None })
+    }
+
+    /// Loads a version of a subject.
+    pub async fn of_subject(
+        registry: &Registry,
+        subject: &str,
+        version: Version,
+    ) -> Result<Self, kr_registry::Error> {
+        Self::of_version(registry, &registry.version(subject, version).await?).await
+    }
+
+    pub(super) async fn of_version(
+        registry: &Registry,
+        version: &SubjectVersion,
+    ) -> Result<Self, kr_registry::Error> {
+        let guid = version.guid.as_ref().and_then(|guid| guid.parse().ok()).map(SchemaId::Guid);
+        Ok(Self {
+            schema: registry.parse(&version.source).await?,
+            id: Some(SchemaId::Number(version.id)),
+            guid,
+        })
+    }
+}

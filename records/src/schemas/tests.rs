@@ -1,0 +1,107 @@
+//! Tests of decoding and encoding that need no registry.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use jiff::Timestamp;
+use kr_client::{BatchFacts, ConsumedRecord};
+use kr_registry::Version;
+use kr_schema::{Format, Message, Schema, SchemaId};
+use kr_wire::ids::{Offset, PartitionId};
+
+use super::*;
+use crate::filter::Filter;
+
+const PAIR: &str =
+    r#"{"type":"record","name":"Pair","fields":[{"name":"n","type":"long"},{"name":"s","type":"string"}]}"#;
+
+fn decoder(schema: &str) -> RecordDecoder {
+    let schema = Arc::new(Schema::parse(Format::Avro, schema, &[]).unwrap());
+    let fixed = Fields { key: None, value: Some(FixedSchema { schema, message: Message::default() }) };
+    RecordDecoder::new(DecoderOptions { fixed, ..DecoderOptions::default() })
+}
+
+fn record(value: Option<&[u8]>) -> ConsumedRecord {
+    ConsumedRecord {
+        topic: "t".into(),
+        partition: PartitionId(2),
+        offset: Offset(0),
+        timestamp_ms: None,
+        batch: BatchFacts::default(),
+        key: None,
+        value: value.map(Bytes::copy_from_slice),
+        headers: Vec::new(),
+    }
+}
+
+fn text(decoder: &mut RecordDecoder, value: &[u8]) -> String {
+    let decoded = decoder.decode(&record(Some(value)).borrow(), Fields::BOTH);
+    String::from_utf8(decoded.value.text().unwrap().to_vec()).unwrap()
+}
+
+fn holds(decoder: &mut RecordDecoder, expression: &str, value: Option<&[u8]>) -> bool {
+    let (filter, record) = (Filter::parse(expression, Timestamp::UNIX_EPOCH).unwrap(), record(value));
+    filter.holds(&record.borrow(), decoder.decode(&record.borrow(), filter.fields()))
+}
+
+#[test]
+fn fixed_schema_reads_data_with_and_without_a_frame() {
+    let mut decoder = decoder(PAIR);
+    assert_eq!(text(&mut decoder, b"\0\0\0\0\x07\x02\x02a"), r#"{"n":1,"s":"a"}"#);
+    assert_eq!(text(&mut decoder, b"\x02\x02a"), r#"{"n":1,"s":"a"}"#);
+    assert_eq!(text(&mut decoder, b"\0\x08abcd"), r#"{"n":0,"s":"abcd"}"#, "this only looks like a frame");
+    assert_eq!(text(&mut decoder, b"\0\0\0\0\x07\x04\x02b"), r#"{"n":2,"s":"b"}"#);
+}
+
+#[test]
+fn data_that_has_both_forms_is_read_like_the_previous_record() {
+    let (mut decoder, both) = (decoder(PAIR), b"\0\x0cabc\x02\x02d");
+    assert_eq!(text(&mut decoder, both), r#"{"n":1,"s":"d"}"#);
+    text(&mut decoder, b"\x02\x02a");
+    assert_eq!(text(&mut decoder, both), r#"{"n":0,"s":"abc\u0002\u0002d"}"#);
+}
+
+#[test]
+fn decoded_text_is_harmless_on_a_terminal() {
+    let value = "\0\x0c\u{1b}\u{9b}\u{202e}";
+    assert_eq!(text(&mut decoder(PAIR), value.as_bytes()), r#"{"n":0,"s":"\u001b\u009b\u202e"}"#);
+}
+
+#[test]
+fn filter_selects_an_undecodable_record_if_the_result_depends_on_it() {
+    let mut decoder = decoder(PAIR);
+    for (expression, expected) in [
+        ("value.n == 1", true),
+        ("value.n != 1", true),
+        ("!(value contains 'x')", true),
+        ("value.n == 1 && partition == 2", true),
+        ("value.n == 1 && partition == 3", false),
+        ("!(value.n == 1 || partition == 2)", false),
+        ("value == null", false),
+    ] {
+        assert_eq!(holds(&mut decoder, expression, Some(b"\xff")), expected, "{expression}");
+    }
+}
+
+#[test]
+fn filter_compares_a_decoded_string_without_its_quotes() {
+    let mut decoder = decoder(r#""string""#);
+    assert!(holds(&mut decoder, "value == 'abc'", Some(b"\x06abc")));
+    assert!(holds(&mut decoder, "value == null", None));
+}
+
+#[test]
+fn schema_is_named_by_file_id_or_subject() {
+    let subject = |name: &str, version| SchemaName::Subject(name.to_owned(), version);
+    for (text, expected) in [
+        ("Order.AVSC", SchemaName::File("Order.AVSC".into())),
+        ("/dev/fd/63", SchemaName::File("/dev/fd/63".into())),
+        ("7", SchemaName::Id(SchemaId::Number(7))),
+        ("7@latest", subject("7", Version::Latest)),
+        (":.eu:com.acme.Order", subject(":.eu:com.acme.Order", Version::Latest)),
+        ("acme/money.proto@2", subject("acme/money.proto", Version::Number(2))),
+    ] {
+        assert_eq!(text.parse(), Ok(expected));
+    }
+    assert!("@1".parse::<SchemaName>().is_err());
+}
