@@ -30,27 +30,31 @@ const VALUE_BYTES: usize = 100;
 const SHORT_RUNS: usize = 31;
 
 /// Number of runs that read all records.
-const LONG_RUNS: usize = 3;
+pub const LONG_RUNS: usize = 3;
 
 /// Memory limit of `kr`, in megabytes.
-const MEMORY: f64 = 30.0;
+pub const MEMORY: f64 = 30.0;
 
 /// Command line with its measured run times.
-struct Program {
-    name: &'static str,
-    line: Vec<String>,
+pub struct Program {
+    /// Heading of its column.
+    pub name: &'static str,
+    /// Program and arguments.
+    pub line: Vec<String>,
     took: Vec<Duration>,
-    cpu_times: Vec<Duration>,
+    /// CPU time of each run.
+    pub cpu_times: Vec<Duration>,
 }
 
 impl Program {
     /// Creates a program from arguments that are separated by spaces.
-    fn new(name: &'static str, program: &str, args: &str) -> Self {
+    pub fn new(name: &'static str, program: &str, args: &str) -> Self {
         let line = program.split(' ').chain(args.split(' ')).filter(|word| !word.is_empty());
         Self { name, line: line.map(str::to_owned).collect(), took: Vec::new(), cpu_times: Vec::new() }
     }
 
-    fn command(&self) -> Command {
+    /// Returns the command, without input and output.
+    pub fn command(&self) -> Command {
         let mut command = Command::new(&self.line[0]);
         command.args(&self.line[1..]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         command
@@ -65,7 +69,8 @@ impl Program {
         if status.success() { Ok(()) } else { Err(format!("{} ended: {status}", self.line.join(" "))) }
     }
 
-    fn fastest(&self) -> Duration {
+    /// Returns the shortest run time.
+    pub fn fastest(&self) -> Duration {
         self.took.iter().min().copied().unwrap_or_default()
     }
 }
@@ -80,7 +85,7 @@ fn cpu_time_of_children() -> Result<Duration, String> {
 }
 
 /// Runs each program once per round.
-fn run_in_turns(programs: &mut [Program], runs: usize) -> Result<(), String> {
+pub fn run_in_turns(programs: &mut [Program], runs: usize) -> Result<(), String> {
     for _ in 0..runs {
         programs.iter_mut().try_for_each(Program::run)?;
     }

@@ -4,6 +4,7 @@
 //! cargo build --release -p kr -p kr-tests --features kr-tests/bench
 //! target/release/kr-bench [--only start,latency] [--quick] [--gate] [--apache SCRIPT --apache-version 4.4.0]
 //! target/release/kr-bench --only commands [--kafka-topics "SCRIPT tool 4.4.0 kafka-topics"]
+//! target/release/kr-bench --only decoding --python PYTHON_WITH_CONFLUENT_KAFKA
 //! target/release/kr-bench --baseline OLDER_KR --runs 5
 //! ```
 //! All clusters get the same load from the same client (`kr-client`), one after the other, on the same disk. `SCRIPT`
@@ -14,6 +15,7 @@
 
 mod commands;
 mod compaction;
+mod decoding;
 mod footprint;
 mod latency;
 mod options;
@@ -104,6 +106,9 @@ async fn measure_running(
     let client = connect(&running.bootstrap, Duration::from_secs(10)).await?;
     if options.wants(Part::Commands) && matches!(running.system(), System::Kr { .. }) {
         commands::measure(running, &client, options, commands).await?;
+    }
+    if options.wants(Part::Decoding) {
+        decoding::measure(running, &client, options, commands).await?;
     }
     if options.wants(Part::Latency) {
         note(latency::measure(&client, options).await?);

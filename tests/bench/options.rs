@@ -7,9 +7,9 @@ use std::path::PathBuf;
 pub const USAGE: &str = "\
 usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fast|real] [--kr PATH] [--dir DIR]
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
-                [--baseline PATH] [--runs N]
-parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands and footprint,
-which only run when they are named";
+                [--baseline PATH] [--runs N] [--python PATH]
+parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding and
+footprint, which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,13 +32,15 @@ pub enum Part {
     Compaction,
     /// The command line, compared with other programs.
     Commands,
+    /// Avro records to JSON, compared with confluent-kafka for Python.
+    Decoding,
     /// Memory of an idle cluster after a load, and with many partitions.
     Footprint,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 10] = [
+    const ALL: [(&'static str, Self); 11] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -48,6 +50,7 @@ impl Part {
         ("partitions", Self::Partitions),
         ("compaction", Self::Compaction),
         ("commands", Self::Commands),
+        ("decoding", Self::Decoding),
         ("footprint", Self::Footprint),
     ];
 }
@@ -102,6 +105,8 @@ pub struct Options {
     pub kcat: Option<String>,
     /// Command that starts Apache Kafka's `kafka-topics`, words separated by blanks.
     pub kafka_topics: Option<String>,
+    /// Path of a Python that has `confluent-kafka[avro]`.
+    pub python: Option<String>,
     only: Vec<Part>,
 }
 
@@ -117,10 +122,13 @@ impl Options {
             runs: NonZeroUsize::MIN,
             kcat: is_on_path("kcat").then(|| "kcat".to_owned()),
             kafka_topics: None,
+            python: None,
             only: Part::ALL
                 .map(|(_, part)| part)
                 .into_iter()
-                .filter(|part| !matches!(part, Part::Commands | Part::Compaction | Part::Footprint))
+                .filter(|part| {
+                    !matches!(part, Part::Commands | Part::Decoding | Part::Compaction | Part::Footprint)
+                })
                 .collect(),
         };
         let (mut kr, mut profile, mut without_kr) = (sibling_program("kr"), "fast".to_owned(), false);
@@ -141,6 +149,7 @@ impl Options {
                 "--kr" => kr = value()?.into(),
                 "--dir" => options.dir = value()?.into(),
                 "--kcat" => options.kcat = Some(value()?),
+                "--python" => options.python = Some(value()?),
                 "--kafka-topics" => options.kafka_topics = Some(value()?),
                 "--apache" => script = Some(PathBuf::from(value()?)),
                 "--apache-version" => version = Some(value()?),

@@ -1,0 +1,132 @@
+//! Time and memory to print Avro records as JSON, compared with confluent-kafka and fastavro (`decoding.py`).
+//!
+//! The records have two versions of a schema with a nested array, a union, an enum, a decimal and a timestamp.
+
+use std::io::{BufRead, BufReader, BufWriter, Write};
+use std::process::Stdio;
+
+use kr_client::Client;
+use kr_client::admin::NewTopic;
+use kr_registry_server::MemoryRegistry;
+use kr_schema::Format;
+
+use crate::commands::{LONG_RUNS, MEMORY, Program, run_in_turns};
+use crate::options::{Options, System};
+use crate::percentile::median;
+use crate::system::{Running, peak};
+use crate::table::{Figure, Table};
+
+/// Fields of the first version.
+const FIELDS: &str = r#"
+    {"name": "id", "type": "long"},
+    {"name": "customer", "type": "string"},
+    {"name": "status", "type": {"type": "enum", "name": "Status", "symbols": ["NEW", "PAID"]}},
+    {"name": "total", "type": {"type": "bytes", "logicalType": "decimal", "precision": 12, "scale": 2}},
+    {"name": "created", "type": {"type": "long", "logicalType": "timestamp-millis"}},
+    {"name": "note", "type": ["null", "string"]},
+    {"name": "items", "type": {"type": "array", "items": {"type": "record", "name": "Item", "fields": [
+        {"name": "sku", "type": "string"}, {"name": "weight", "type": "double"}]}}}"#;
+
+/// Fields that each version adds.
+const ADDED: [&str; 2] = ["", r#", {"name": "gift", "type": "boolean", "default": false}"#];
+
+/// Factor by which `kr` must be faster.
+const SPEEDUP: f64 = 5.0;
+
+/// Measures both programs on a cluster. Each gets a column.
+pub async fn measure(
+    running: &Running,
+    client: &Client,
+    options: &Options,
+    table: &mut Table,
+) -> Result<(), String> {
+    let System::Kr { name, program, .. } = running.system() else { return Ok(()) };
+    let topic = NewTopic { name: "orders".to_owned(), partitions: Some(3), ..NewTopic::default() };
+    for (_, result) in client.create_topics(&[topic], false).await.map_err(|error| error.to_string())? {
+        result.map_err(|error| error.to_string())?;
+    }
+    let registry = MemoryRegistry::start();
+    let (servers, url) = (&running.bootstrap, registry.url());
+    let kr = |args: &str| {
+        Program::new(
+            name,
+            &program.display().to_string(),
+            &format!("{args} -b {servers} --schema-registry-url {url}"),
+        )
+    };
+    let count = options.scaled(1_000_000, 100_000);
+    for added in ADDED {
+        let schema = format!(r#"{{"type": "record", "name": "Order", "fields": [{FIELDS}{added}]}}"#);
+        registry.register("orders-value", Format::Avro, &schema, &[]);
+        write_orders(&kr("produce orders --encode"), count / ADDED.len())?;
+    }
+    let mut note = |name: &str, figure: Figure| {
+        eprintln!("{name:>12}: {figure}");
+        table.add(name, figure);
+    };
+    let mut programs = vec![kr("consume orders --decode")];
+    let requests_before = registry.requests().len();
+    note(
+        name,
+        Figure::errors("records that are not decoded", count.abs_diff(count_orders(&programs[0])?) as u64),
+    );
+    let requests = (registry.requests().len() - requests_before) as u64;
+    note(name, Figure::count("requests for 2 schemas", requests).at_most(ADDED.len() as f64));
+    if let Some(python) = &options.python {
+        let mut other =
+            Program::new("confluent-kafka", python, &format!("-c - {servers} {url} orders {count}"));
+        other.line[2] = include_str!("decoding.py").to_owned();
+        programs.push(other);
+    }
+    run_in_turns(&mut programs, LONG_RUNS)?;
+    let limit = programs.get(1).map(|other| (other.fastest().as_secs_f64() * 1e3 / SPEEDUP).round());
+    for program in &mut programs {
+        let figure = Figure::millis(format!("decode {count} Avro records"), program.fastest());
+        note(program.name, limit.into_iter().fold(figure, Figure::at_most));
+        note(program.name, Figure::millis("CPU time to decode them", median(&mut program.cpu_times)));
+    }
+    let tenth = kr(&format!("consume orders --decode -n {}", count / 10));
+    for (part, program) in [("a tenth of them", &tenth), ("them", &programs[0])] {
+        note(
+            name,
+            Figure::megabytes(format!("memory to decode {part}"), peak(&mut program.command())?)
+                .at_most(MEMORY),
+        );
+    }
+    Ok(())
+}
+
+/// Passes orders to the standard input of a program.
+fn write_orders(program: &Program, count: usize) -> Result<(), String> {
+    let mut child = program
+        .command()
+        .stdin(Stdio::piped())
+        .stderr(Stdio::inherit())
+        .spawn()
+        .map_err(|error| error.to_string())?;
+    let mut input = BufWriter::new(child.stdin.take().ok_or("it has no input")?);
+    for id in 0..count {
+        let (status, note) = if id % 3 == 0 { ("NEW", "null") } else { ("PAID", "\"leave at the door\"") };
+        let (small, second) = (id % 1000, id % 60);
+        writeln!(
+            input,
+            r#"{{"id":{id},"customer":"customer-{small}","status":"{status}","total":{small}.95,"created":"2026-01-31T12:00:{second:02}.250Z","note":{note},"items":[{{"sku":"A-{small}","weight":0.25}},{{"sku":"B-{second}","weight":{small}.5}}]}}"#
+        )
+        .map_err(|error| error.to_string())?;
+    }
+    input.flush().map_err(|error| error.to_string())?;
+    drop(input);
+    let status = child.wait().map_err(|error| error.to_string())?;
+    if status.success() { Ok(()) } else { Err(format!("kr produce ended: {status}")) }
+}
+
+/// Runs a program, and returns the number of its lines that are decoded orders.
+fn count_orders(program: &Program) -> Result<usize, String> {
+    let mut child = program.command().stdout(Stdio::piped()).spawn().map_err(|error| error.to_string())?;
+    let lines = BufReader::new(child.stdout.take().ok_or("it has no output")?).lines().map_while(Result::ok);
+    let count = lines
+        .filter(|line| line.starts_with(r#"{"id":"#) && line.contains(r#".95,"created":"2026-"#))
+        .count();
+    child.wait().map_err(|error| error.to_string())?;
+    Ok(count)
+}
