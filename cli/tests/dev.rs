@@ -6,6 +6,8 @@ mod acls;
 mod cluster_file;
 #[path = "dev/documents.rs"]
 mod documents;
+#[path = "dev/fault_rules.rs"]
+mod fault_rules;
 #[path = "dev/interchange.rs"]
 mod interchange;
 #[path = "dev/partial_rights.rs"]

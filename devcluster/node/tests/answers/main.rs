@@ -6,6 +6,8 @@ mod compaction;
 mod consumer_groups;
 mod dead_letters;
 mod delegation_tokens;
+mod fault_errors;
+mod fault_rules;
 mod log_dirs;
 mod login;
 mod long_tasks;

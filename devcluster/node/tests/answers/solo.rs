@@ -264,6 +264,17 @@ impl Solo {
         self.sent.clear();
     }
 
+    /// Removes the responses that no call has read, and returns their correlation ids.
+    pub fn take_correlation_ids(&mut self) -> Vec<i32> {
+        let id = |(_, frame): (ConnId, Vec<u8>)| Some(i32::from_be_bytes(*frame.get(4..)?.first_chunk()?));
+        self.sent.drain(..).filter_map(id).collect()
+    }
+
+    /// Returns the node's monotonic time.
+    pub fn mono(&self) -> Mono {
+        self.now.mono
+    }
+
     /// Holds back all flushes from now on.
     pub fn hold_flushes(&mut self) {
         self.held = Some(Vec::new());

@@ -37,7 +37,7 @@ fn prepared() -> Solo {
 
 /// Returns requests of an API for existing and unknown items, so that the responses contain many fields. Returns none
 /// for APIs that other tests cover.
-fn requests(api_key: i16, version: i16) -> Vec<RequestKind> {
+pub fn requests(api_key: i16, version: i16) -> Vec<RequestKind> {
     let key = m::ApiKey::try_from(api_key).expect("an API");
     match key {
         m::ApiKey::Metadata => metadata(version),
