@@ -70,6 +70,13 @@ class Examples(unittest.TestCase):
         self.write(files)
         self.assertIn("1 passed", self.type(*commands))
 
+    def test_faults(self):
+        self.use_python()
+        fixtures, _ = section("pytest")
+        files, commands = section("Tests with faults")
+        self.write(fixtures | files)
+        self.assertIn("4 passed", self.type(*commands))
+
     def test_junit(self):
         files, commands = section("JUnit")
         self.write(files)
