@@ -25,6 +25,7 @@ use crate::network::endpoint::LocalEndpoint;
 use crate::network::forward::{ForwardDriver, Forwards};
 use crate::network::links::{CallFailure, CallTag, Ended};
 use crate::network::login::gate::Gate;
+use crate::observation::{Observation, ObservedDetail, RequestOutcome};
 use crate::output::{Level, Output};
 use crate::quorum::driver::QuorumDriver;
 use crate::quorum::{Quorum, QuorumChange};
@@ -110,6 +111,7 @@ impl Node {
                 for frame in self.env.mutes.remove(conn) {
                     self.unmuted_frame(conn, frame);
                 }
+                self.env.conns.observer.closed(conn, RequestOutcome::ClosedByClient);
                 let closed = self.env.conns.closed(conn);
                 self.connection_closed(closed);
             }
@@ -146,6 +148,21 @@ impl Node {
     /// Returns the next effect to perform.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.env.out.pop_front()
+    }
+
+    /// Selects the requests to report from now on. The driver must then take the reports after each event.
+    pub fn observe(&mut self, detail: ObservedDetail) {
+        self.env.conns.observer.detail = detail;
+    }
+
+    /// Returns the next report about a request or a connection.
+    pub fn poll_observation(&mut self) -> Option<Observation> {
+        self.env.conns.observer.reports.pop_front()
+    }
+
+    /// Reports the open requests and connections as ended. The driver calls this before it drops the node.
+    pub fn end_observation(&mut self) {
+        self.env.conns.observe_end();
     }
 
     /// Returns the rules that the driver must enforce on the sockets of each listener.

@@ -20,6 +20,7 @@ use kr_wire::primitives::DecodeError;
 use super::body::Body;
 use super::handlers::{api_versions, envelope};
 use super::route::{Precheck, Route, request};
+use super::subjects::subjects;
 use super::unserved::{self, Unserved};
 use super::{access, faults, table};
 use crate::controller::{Decide, not_controller};
@@ -32,6 +33,7 @@ use crate::network::rejected_items::{RejectedItem, ResponseChanges, empty_respon
 use crate::network::request::{Answer, Context};
 use crate::network::responses::failed_envelope;
 use crate::node::Node;
+use crate::observation::ObservedDetail;
 use crate::output::Level;
 
 impl Node {
@@ -52,8 +54,10 @@ impl Node {
         {
             return broker.keep_early(conn, frame);
         }
+        self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
+        self.env.conns.observe_frame(conn, &frame, self.env.now);
         if needs_gate && !self.gate(conn).admit(&frame) {
-            return;
+            return self.env.conns.observe_refusal(conn);
         }
         let (header, length) = match RequestHeader::decode(&frame) {
             Ok(read) => read,
@@ -82,7 +86,13 @@ impl Node {
 
     /// Applies the fault rules to the request of a connection, and serves what they leave of it.
     fn inject_faults(&mut self, conn: ConnId, mut ctx: Context, mut body: Body, frame: Bytes) {
+        if self.env.conns.observer.detail >= ObservedDetail::Trace
+            && let Some(served) = self.env.conns.last_observed(conn)
+        {
+            served.subjects = subjects(self.quorum.image(), self.broker.as_ref(), &ctx, &body);
+        }
         if self.env.held.drops_requests(conn) {
+            self.env.conns.observe_silence(conn);
             return self.env.answer(ctx.token, Answer::Nothing);
         }
         let state = (self.quorum.image(), self.broker.as_ref());
@@ -218,6 +228,7 @@ impl Node {
         let part = unserved::part_of(key).filter(|_| listener == Listener::Broker);
         if let Some(part) = part {
             self.report_once(&client, part);
+            self.env.conns.observer.explain(conn, &part.message());
             let request = message::decode_request(key, version, body).ok();
             let response = request.and_then(|r| refuse(&r, ErrorCode::UNSUPPORTED_VERSION, &part.message()));
             if let Some(response) = response
@@ -241,6 +252,7 @@ impl Node {
         if self.refused_clients.is_first_time(client, what) {
             self.env.log(Level::Warn, format!("closing connections of {client}: it sends {what}"));
         }
+        self.env.conns.observer.explain(conn, &format!("the client sends {what}"));
         self.env.close(conn);
     }
 

@@ -24,6 +24,7 @@ use crate::fault_rules::errors::Timing;
 use crate::network::item_refusals::refuse_items;
 use crate::network::rejected_items::{RejectedItem, Rejection};
 use crate::network::request::{Answer, Context};
+use crate::observation::FaultHit;
 use crate::output::Level;
 use crate::quota::throttle_millis;
 use crate::selection::Subject;
@@ -48,6 +49,9 @@ pub(super) fn fire(
         let api = kr_wire::api::row(ctx.api_key).map_or("request", |row| row.name);
         let client = env.conns.client(conn, &ctx.client_id);
         env.log(Level::Info, format!("fault rule {} ({}) hits {api} of {client}", hit.rule, hit.action));
+        if let Some(served) = env.conns.last_observed(conn) {
+            served.faults.push(FaultHit { rule: hit.rule, action: hit.action });
+        }
     }
     (!effects.hits.is_empty()).then_some(effects)
 }
@@ -67,6 +71,7 @@ pub(super) fn apply(
     env.mute(conn, effects.throttle_time());
     if let Some(hit) = effects.ending() {
         env.held.drop_requests(conn, hit);
+        env.conns.observe_silence(conn);
         if hit.action != FaultAction::Silence {
             env.conns.close_instead_of_response(ctx.token);
         }

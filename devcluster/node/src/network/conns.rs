@@ -20,6 +20,7 @@ use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
 use crate::fault_rules::effects::ResponseFault;
+use crate::observation::Observer;
 use crate::output::Output;
 use crate::quota::RequestQuota;
 
@@ -72,6 +73,11 @@ pub(crate) struct Conn {
 }
 
 impl Conn {
+    /// Returns the index of the next request.
+    pub(super) fn next_position(&self) -> u64 {
+        self.first_position + self.answers.len() as u64
+    }
+
     /// Returns the name of the client library, if the client has sent it.
     pub(crate) fn software_name(&self) -> Option<&str> {
         self.software.as_deref()?.split(' ').next()
@@ -92,6 +98,7 @@ pub(crate) struct Conns {
     conns: BTreeMap<ConnId, Conn>,
     pending: BTreeMap<Token, Pending>,
     next_token: u64,
+    pub(crate) observer: Observer,
 }
 
 impl Conns {
@@ -159,6 +166,11 @@ impl Conns {
         format!("client {client_id:?} ({software}){address}")
     }
 
+    /// Returns the ids of all connections.
+    pub(super) fn ids(&self) -> Vec<ConnId> {
+        self.conns.keys().copied().collect()
+    }
+
     pub(crate) fn get(&self, conn: ConnId) -> Option<&Conn> {
         self.conns.get(&conn)
     }
@@ -170,7 +182,7 @@ impl Conns {
     /// Registers a request of a connection, and reserves a position for its response.
     pub(crate) fn request(&mut self, conn: ConnId, header: RequestHeader) -> Option<Context> {
         let state = self.conns.get_mut(&conn)?;
-        let position = state.first_position + state.answers.len() as u64;
+        let position = state.next_position();
         state.answers.push_back(None);
         let sender = Sender {
             listener: state.listener,
@@ -273,6 +285,7 @@ impl Conns {
                 return true;
             }
             let frame = state.answers.pop_front().flatten().expect("the front was just seen to be ready");
+            self.observer.sent(conn, state.first_position, &frame);
             state.first_position += 1;
             out.push_back(Output::Send { conn, frame });
         }

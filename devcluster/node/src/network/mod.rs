@@ -9,6 +9,7 @@ pub(crate) mod item_refusals;
 mod late_errors;
 pub(crate) mod links;
 pub(crate) mod login;
+mod observing;
 pub(crate) mod principal;
 pub(crate) mod refusals;
 pub(crate) mod rejected_items;

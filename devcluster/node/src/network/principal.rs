@@ -64,6 +64,11 @@ impl Principal {
         self.text.split_once(':').map_or(&self.text, |(_, name)| name)
     }
 
+    /// Returns true if the sender has not logged in.
+    pub(crate) fn is_anonymous(&self) -> bool {
+        self.text == ANONYMOUS
+    }
+
     /// Returns true if the client has logged in with a delegation token. The principal is then the token's owner.
     pub(crate) fn is_token(&self) -> bool {
         self.proof == Proof::DelegationToken

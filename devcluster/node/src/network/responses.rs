@@ -16,6 +16,7 @@ use crate::env::{Env, LocalEvent};
 use crate::event::ConnId;
 use crate::fault_rules::effects::ResponseFault;
 use crate::fault_rules::held::DelayedResponse;
+use crate::observation::RequestOutcome;
 use crate::output::{Level, Output};
 
 impl Env {
@@ -58,8 +59,9 @@ impl Env {
         if let Some(fault) = &fault {
             late_errors::apply(&fault.errors, &mut response);
         }
-        if let Origin::Conn { conn, .. } = origin {
+        if let Origin::Conn { conn, position } = origin {
             self.throttle_response(conn, &quota, &mut response);
+            self.conns.observer.responded(conn, position, api_version, &response);
         }
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
             Ok(frame) => frame,
@@ -141,11 +143,13 @@ impl Env {
     #[track_caller]
     pub(crate) fn hang_up(&mut self, conn: ConnId, reason: &str) {
         self.log(Level::Warn, format!("closing a connection: {reason}"));
+        self.conns.observer.explain(conn, reason);
         self.close(conn);
     }
 
     /// Closes the connection of a client.
     pub(crate) fn close(&mut self, conn: ConnId) {
+        self.conns.observer.closed(conn, RequestOutcome::ClosedByNode);
         let closed = self.conns.closed(conn);
         self.local_events.push_back(LocalEvent::Closed(closed));
         self.out.push_back(Output::Close { conn });

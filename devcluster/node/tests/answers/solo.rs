@@ -119,6 +119,11 @@ impl Solo {
         solo
     }
 
+    /// Returns the node itself.
+    pub fn node(&mut self) -> &mut Node {
+        &mut self.node
+    }
+
     /// Returns true if the broker is unfenced.
     pub fn is_unfenced(&mut self) -> bool {
         self.node.status().broker.is_some_and(|broker| !broker.fenced)

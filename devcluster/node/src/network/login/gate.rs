@@ -101,6 +101,7 @@ impl<'a> Gate<'a> {
 
     /// Logs the cause of a failed login.
     pub(crate) fn report(&mut self, cause: &str) {
+        self.env.conns.observe_failed_login(self.conn, cause, self.env.now);
         let Some(listener) = self.listener() else { return };
         let client_id: String = self.header.client_id.iter().flat_map(|id| id.chars()).take(100).collect();
         let client = match self.env.conns.get(self.conn) {

@@ -59,6 +59,11 @@ impl Stage {
         }
     }
 
+    /// Returns true if the next frame is a SASL message without a header.
+    pub(crate) fn expects_raw_message(&self) -> bool {
+        matches!(self, Self::Exchange(attempt) if attempt.is_raw)
+    }
+
     pub(super) fn after_tls(protocol: SecurityProtocol) -> Self {
         if protocol.is_sasl() {
             Self::Handshake { version_requests_left: MAX_VERSION_REQUESTS }

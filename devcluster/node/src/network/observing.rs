@@ -1,0 +1,126 @@
+//! Steps of the request path that inform the observer. A frame is described when it arrives, before the login sees it.
+
+use bytes::Bytes;
+use kr_wire::api::ApiKey;
+use kr_wire::header::RequestHeader;
+use kr_wire::message::{self, RequestKind};
+use kr_wire::time::Now;
+
+use super::conns::Conns;
+use super::login::Stage;
+use super::login::node::offered_secret;
+use crate::event::ConnId;
+use crate::observation::{ObservedDetail, RequestOutcome, ServedRequest};
+use crate::selection::{NODE_SOFTWARE, Source};
+
+/// API key and version in place of those of a frame without a header.
+const NO_HEADER: i16 = -1;
+
+impl Conns {
+    /// Starts to observe a frame, unless the level of detail leaves out its sender.
+    pub(crate) fn observe_frame(&mut self, conn: ConnId, frame: &Bytes, now: Now) {
+        let Some(state) = self.get(conn) else { return };
+        let is_node = state.principal.is_node() || state.software_name() == Some(NODE_SOFTWARE);
+        let least = if is_node { ObservedDetail::TraceWithNodes } else { ObservedDetail::Clients };
+        if self.observer.detail < least || offered_secret(frame).is_some() {
+            return;
+        }
+        // A SASL message without a header is never decoded, because a password could end up in the client id. One may
+        // also follow a failed login.
+        let is_raw = state.stage.expects_raw_message();
+        let has_header = !is_raw && !matches!(state.stage, Stage::Failed);
+        let (header, request) = match has_header.then(|| RequestHeader::decode(frame)) {
+            Some(Ok((header, length))) => (header, frame.slice(length..)),
+            _ => {
+                let api_key = if is_raw { ApiKey::SaslAuthenticate as i16 } else { NO_HEADER };
+                (
+                    RequestHeader { api_key, api_version: NO_HEADER, correlation_id: 0, client_id: None },
+                    Bytes::new(),
+                )
+            }
+        };
+        let introduction = introduced_software(&header, &request);
+        let software = introduction.as_deref().or(state.software_name());
+        let source = if is_node {
+            Source::Node
+        } else {
+            Source::of(header.client_id.as_deref().unwrap_or_default(), software)
+        };
+        let least = match source {
+            Source::Client => ObservedDetail::Clients,
+            Source::Kr => ObservedDetail::Trace,
+            Source::Node => ObservedDetail::TraceWithNodes,
+        };
+        if self.observer.detail < least {
+            return;
+        }
+        let served = ServedRequest {
+            conn,
+            address: state.remote,
+            listener: state.listener,
+            source,
+            user: (!state.principal.is_anonymous()).then(|| state.principal.name().to_owned()),
+            header,
+            received: now,
+            request,
+            request_bytes: frame.len(),
+            response: Vec::new(),
+            errors: Vec::new(),
+            faults: Vec::new(),
+            outcome: RequestOutcome::Answered,
+            reason: None,
+            subjects: Vec::new(),
+            topic_names: self.observer.topic_names.clone(),
+        };
+        self.observer.arrived(state.next_position(), Box::new(served));
+    }
+
+    /// Returns the request that was registered last for a connection, if it is observed and has not ended.
+    pub(crate) fn last_observed(&mut self, conn: ConnId) -> Option<&mut ServedRequest> {
+        let position = self.get(conn)?.next_position().checked_sub(1)?;
+        self.observer.request(conn, position)
+    }
+
+    /// Notes that a fault rule makes the node ignore the last request of a connection.
+    pub(crate) fn observe_silence(&mut self, conn: ConnId) {
+        if let Some(served) = self.last_observed(conn) {
+            served.outcome = RequestOutcome::Silenced;
+        }
+    }
+
+    /// Ends the observation of a frame that the login has refused without a response.
+    pub(crate) fn observe_refusal(&mut self, conn: ConnId) {
+        if let Some(state) = self.get(conn) {
+            self.observer.unanswered(conn, state.next_position(), RequestOutcome::ClosedByNode);
+        }
+    }
+
+    /// Ends the observation of all connections, because the node ends.
+    pub(crate) fn observe_end(&mut self) {
+        for conn in self.ids() {
+            self.observer.closed(conn, RequestOutcome::NodeEnded);
+        }
+    }
+
+    /// Notes why a login has failed. A failed TLS handshake has no frame, and gets a report of its own.
+    pub(crate) fn observe_failed_login(&mut self, conn: ConnId, cause: &str, now: Now) {
+        if !self.observer.explain(conn, cause) {
+            self.observe_frame(conn, &Bytes::new(), now);
+            self.observer.explain(conn, cause);
+            self.observe_refusal(conn);
+        }
+    }
+}
+
+/// Returns the name of the client library if the request is an ApiVersions request that has one.
+fn introduced_software(header: &RequestHeader, body: &Bytes) -> Option<String> {
+    if header.api_key != ApiKey::ApiVersions as i16 {
+        return None;
+    }
+    match message::decode_request(header.api_key, header.api_version, body.clone()) {
+        Ok(RequestKind::ApiVersions(request)) if !request.client_software_name.is_empty() => {
+            Some(request.client_software_name.as_str().to_owned())
+        }
+        _ => None,
+    }
+}

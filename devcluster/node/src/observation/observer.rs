@@ -1,0 +1,123 @@
+//! Observed requests of a node, from their arrival until the driver takes their reports.
+//!
+//! A request is identified by its connection and its index on that connection. The driver limits the number of open
+//! requests, and takes the reports after each event.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use kr_log::Piece;
+use kr_metadata::image::Image;
+use kr_wire::api::ApiKey;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::FetchResponse;
+use kr_wire::frame::{Frame, LENGTH_BYTES};
+use kr_wire::header;
+use kr_wire::ids::{Offset, TopicId};
+use kr_wire::message::ResponseKind;
+use kr_wire::produce::ProduceResponse;
+
+use super::served::{Observation, ObservedDetail, RequestOutcome, ServedRequest};
+use crate::event::ConnId;
+
+/// Observed requests of a node.
+#[derive(Debug, Default)]
+pub(crate) struct Observer {
+    pub(crate) detail: ObservedDetail,
+    open: BTreeMap<(ConnId, u64), Box<ServedRequest>>,
+    pub(crate) reports: VecDeque<Observation>,
+    pub(crate) topic_names: Arc<BTreeMap<TopicId, String>>,
+    /// Offset of the metadata that the names come from.
+    names_offset: Option<Offset>,
+}
+
+impl Observer {
+    /// Updates the names of the topics for a trace, unless they come from the same metadata.
+    pub(crate) fn learn_topic_names(&mut self, image: &Image, offset: Offset) {
+        if self.detail >= ObservedDetail::Trace && self.names_offset.replace(offset) != Some(offset) {
+            self.topic_names =
+                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect());
+        }
+    }
+
+    pub(crate) fn arrived(&mut self, position: u64, request: Box<ServedRequest>) {
+        self.open.insert((request.conn, position), request);
+    }
+
+    /// Returns a request that has not ended, if it is observed.
+    pub(crate) fn request(&mut self, conn: ConnId, position: u64) -> Option<&mut ServedRequest> {
+        self.open.get_mut(&(conn, position)).map(AsMut::as_mut)
+    }
+
+    /// Notes the errors of a response.
+    pub(crate) fn responded(&mut self, conn: ConnId, position: u64, version: i16, response: &ResponseKind) {
+        if let Some(request) = self.request(conn, position) {
+            response.errors(version, |code| add_error(&mut request.errors, code));
+        }
+    }
+
+    /// Ends a request whose response is sent. An empty frame stands for no response.
+    pub(crate) fn sent(&mut self, conn: ConnId, position: u64, frame: &Frame<Piece>) {
+        let Some(mut request) = self.open.remove(&(conn, position)) else { return };
+        if frame.is_empty() && request.outcome == RequestOutcome::Answered {
+            request.outcome = RequestOutcome::NoResponse;
+        }
+        request.response.clone_from(frame);
+        add_partition_errors(&mut request);
+        self.reports.push_back(Observation::Served(request));
+    }
+
+    /// Ends a request without a response.
+    pub(crate) fn unanswered(&mut self, conn: ConnId, position: u64, outcome: RequestOutcome) {
+        if let Some(mut request) = self.open.remove(&(conn, position)) {
+            request.outcome = outcome;
+            request.errors.clear();
+            self.reports.push_back(Observation::Served(request));
+        }
+    }
+
+    /// Notes why the open requests of a connection fail. Returns false if there are none.
+    pub(crate) fn explain(&mut self, conn: ConnId, reason: &str) -> bool {
+        let mut has_requests = false;
+        for (_, request) in self.open.range_mut((conn, 0)..=(conn, u64::MAX)) {
+            request.reason = Some(reason.to_owned());
+            has_requests = true;
+        }
+        has_requests
+    }
+
+    /// Ends a connection and its open requests.
+    pub(crate) fn closed(&mut self, conn: ConnId, outcome: RequestOutcome) {
+        while let Some((&(_, position), _)) = self.open.range((conn, 0)..=(conn, u64::MAX)).next() {
+            self.unanswered(conn, position, outcome);
+        }
+        if self.detail != ObservedDetail::Off {
+            let is_by_client = outcome == RequestOutcome::ClosedByClient;
+            self.reports.push_back(Observation::Disconnected { conn, is_by_client });
+        }
+    }
+}
+
+fn add_error(errors: &mut Vec<ErrorCode>, code: ErrorCode) {
+    if !code.is_ok() && !errors.contains(&code) {
+        errors.push(code);
+    }
+}
+
+/// Notes the errors of Produce and Fetch, whose handlers encode their responses themselves.
+fn add_partition_errors(request: &mut ServedRequest) -> Option<()> {
+    let (key, version) = (request.header.api_key, request.header.api_version);
+    if key == ApiKey::Produce as i16 {
+        let [Piece::Memory(frame)] = request.response.as_slice() else { return None };
+        let (_, length) = header::decode_response_header(key, version, frame.get(LENGTH_BYTES..)?).ok()?;
+        let response = ProduceResponse::decode(version, &frame.slice(LENGTH_BYTES + length..)).ok()?;
+        let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
+        partitions.for_each(|partition| add_error(&mut request.errors, partition.error));
+    } else if key == ApiKey::Fetch as i16 {
+        let response = FetchResponse::decode_outline(version, &request.response)?;
+        add_error(&mut request.errors, response.error);
+        let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
+        partitions.for_each(|partition| add_error(&mut request.errors, partition.error));
+    }
+    Some(())
+}
