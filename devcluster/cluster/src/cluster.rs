@@ -18,6 +18,7 @@ use crate::readiness::{self, Seen};
 use crate::spec::TopicSpec;
 use crate::state_file::State;
 use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
+use crate::traffic::Traffic;
 
 /// Maximum time for a node to return its status. A slower node counts as not responding.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -64,6 +65,7 @@ pub(crate) struct Inner {
     pub(crate) node_secret: Option<NodeSecret>,
     pub(crate) registry: Option<kr_registry_server::Registry>,
     pub(crate) fault_rules: FaultRules,
+    pub(crate) traffic: Arc<Traffic>,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     /// Defaults for replication in this run.
     pub(crate) replication: BTreeMap<String, String>,

@@ -11,9 +11,11 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use kr_node::{FaultRule, RuleError, RuleStatus};
+use kr_traffic::ClientList;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixStream};
 
 use crate::cluster::{Cluster, Inner};
@@ -22,9 +24,13 @@ use crate::membership::{ChangedNode, NodeChange, NodeChangeError};
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
 use crate::targets::Target;
+use crate::trace_stream;
+use crate::traffic::TraceOptions;
 
-/// Maximum length of a request or reply. The status of the largest cluster needs a tenth of it.
+/// Maximum length of a request.
 const LINE_MAX_BYTES: u64 = 1 << 20;
+/// Maximum length of a reply. The longest one is a full table of clients with findings.
+const REPLY_MAX_BYTES: u64 = 64 << 20;
 
 /// Default time limits of a request for the status, and of one that changes the cluster.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -75,6 +81,15 @@ pub enum Request {
     RemoveRules(Vec<u64>),
     /// Remove all fault rules.
     RemoveAllRules,
+    /// Return the clients.
+    Clients {
+        /// Time within which a client must have been connected.
+        since_ms: u64,
+        /// True to start all counts again afterwards.
+        reset: bool,
+    },
+    /// Start a trace. After the reply, the connection carries its events.
+    Trace(Box<TraceOptions>),
     /// Reply when the cluster is ready.
     Ready {
         /// Maximum time to wait.
@@ -103,7 +118,7 @@ pub enum Request {
 }
 
 /// Reply to a [`Request`].
-#[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Reply {
     /// Reply to `Status`.
@@ -118,6 +133,10 @@ pub enum Reply {
     Resolved(Vec<i32>),
     /// Reply to the requests about fault rules: those that were added, listed or removed.
     Rules(Vec<RuleStatus>),
+    /// Reply to `Clients`.
+    Clients(ClientList),
+    /// Reply to `Trace`.
+    Trace,
     /// Reply to `Ready`.
     Ready,
     /// Reply to `Topics`.
@@ -240,9 +259,18 @@ impl Remote {
     }
 
     pub(crate) async fn call(&self, request: &Request, timeout: Duration) -> Result<Reply, RemoteError> {
+        Ok(self.open(request, timeout).await?.0)
+    }
+
+    /// Sends a request, and returns its reply with the connection.
+    pub(crate) async fn open(
+        &self,
+        request: &Request,
+        timeout: Duration,
+    ) -> Result<(Reply, BufReader<UnixStream>), RemoteError> {
         let asked = tokio::time::timeout(timeout, self.exchange(request)).await;
         match asked.map_err(|_| RemoteError::TimedOut(timeout))?? {
-            Reply::Error { message, hint } => Err(RemoteError::Refused { message, hint }),
+            (Reply::Error { message, hint }, _) => Err(RemoteError::Refused { message, hint }),
             reply => Ok(reply),
         }
     }
@@ -254,14 +282,15 @@ impl Remote {
         Ok(stream)
     }
 
-    async fn exchange(&self, request: &Request) -> Result<Reply, RemoteError> {
-        let stream = self.send(request).await?;
-        let mut text = String::new();
-        BufReader::new(stream).take(LINE_MAX_BYTES).read_line(&mut text).await?;
+    async fn exchange(&self, request: &Request) -> Result<(Reply, BufReader<UnixStream>), RemoteError> {
+        let (mut stream, mut text) = (BufReader::new(self.send(request).await?), String::new());
+        (&mut stream).take(REPLY_MAX_BYTES).read_line(&mut text).await?;
         if text.is_empty() {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
-        serde_json::from_str(&text).map_err(|error| RemoteError::InvalidResponse(error.to_string()))
+        let reply =
+            serde_json::from_str(&text).map_err(|error| RemoteError::InvalidResponse(error.to_string()))?;
+        Ok((reply, stream))
     }
 }
 
@@ -303,6 +332,7 @@ async fn serve_connection(stream: UnixStream, cluster: Weak<Inner>) {
         let reply = match serde_json::from_str(&text) {
             // An error means that the other process has gone.
             Ok(Request::Freeze) => return drop(cluster.serve_freeze(read, write).await),
+            Ok(Request::Trace(options)) => return serve_trace(cluster, *options, read, write).await,
             Ok(request) => answer(&cluster, request).await,
             Err(error) => failure(format!("cannot read the request: {error}"), None),
         };
@@ -312,6 +342,22 @@ async fn serve_connection(stream: UnixStream, cluster: Weak<Inner>) {
         }
         text.clear();
         read.get_mut().set_limit(LINE_MAX_BYTES);
+    }
+}
+
+async fn serve_trace(
+    cluster: Cluster,
+    options: TraceOptions,
+    read: impl AsyncRead + Unpin,
+    mut write: OwnedWriteHalf,
+) {
+    let (with_messages, mut ended) = (options.with_messages, cluster.inner.ended.subscribe());
+    let subscription = cluster.inner.traffic.subscribe(options);
+    drop(cluster);
+    if write.write_all(&line(&Reply::Trace)).await.is_ok() {
+        let ended = async move { drop(ended.wait_for(Option::is_some).await) };
+        // An error means that the reader has gone.
+        let _ = trace_stream::send(subscription, with_messages, (read, write), ended).await;
     }
 }
 
@@ -355,6 +401,10 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
         Request::Rules => Reply::Rules(cluster.rules().await),
         Request::RemoveRules(ids) => rules_reply(cluster.remove_rules(&ids).await),
         Request::RemoveAllRules => Reply::Rules(cluster.remove_all_rules().await),
+        Request::Clients { since_ms, reset } => {
+            Reply::Clients(cluster.inner.traffic.clients(Duration::from_millis(since_ms), reset))
+        }
+        Request::Trace(_) => unreachable!("a trace takes over its connection"),
         Request::Ready { timeout_ms } => match cluster.ready(Duration::from_millis(timeout_ms)).await {
             Ok(()) => Reply::Ready,
             Err(error) => failure(error.to_string(), error.hint()),

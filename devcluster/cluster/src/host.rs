@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
 use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter};
-use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
+use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 
@@ -20,6 +20,7 @@ use crate::ports::Port;
 use crate::properties::import_defaults;
 use crate::secure::NodeSettings;
 use crate::state_file::{NodeState, State};
+use crate::traffic::Traffic;
 
 /// Address at which the nodes of a cluster reach each other.
 const HOST: &str = "127.0.0.1";
@@ -38,6 +39,7 @@ pub(crate) struct Site {
     pub(crate) seed: Option<Arc<Seed>>,
     pub(crate) node_secret: NodeSecret,
     pub(crate) fault_rules: FaultRules,
+    pub(crate) traffic: Arc<Traffic>,
     pub(crate) settings: NodeSettings,
     /// Defaults for replication. They stay the same while brokers come and go, so that all nodes agree.
     pub(crate) replication: BTreeMap<String, String>,
@@ -181,7 +183,9 @@ impl Host {
         let disk = self.disk.get_or_insert_with(|| FaultyDisk::new(real.clone())).clone();
         // The errors of an earlier run need no further restart.
         disk.take_failure();
-        let handle = LockedNode::spawn(server, Box::new(move |now| start_node(config, &real, disk, now)))?;
+        let requests = site.traffic.sink(config.node_id);
+        let start = move |now| start_node(config, &real, disk, requests, now);
+        let handle = LockedNode::spawn(server, Box::new(start))?;
         let handle = Arc::new(handle);
         self.run += 1;
         self.state = HostState::Running(handle.clone());
@@ -240,7 +244,13 @@ impl fmt::Debug for Host {
 }
 
 /// Locks and formats the directories of a node, and starts it.
-fn start_node(config: NodeConfig, real: &RealDisk, disk: FaultyDisk, now: Now) -> Result<LockedNode, String> {
+fn start_node(
+    config: NodeConfig,
+    real: &RealDisk,
+    disk: FaultyDisk,
+    requests: RequestSink,
+    now: Now,
+) -> Result<LockedNode, String> {
     let mut locks = vec![lock(real, &config.log_dir)?];
     // If an additional log directory is unusable, the node starts without it.
     for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
@@ -250,7 +260,7 @@ fn start_node(config: NodeConfig, real: &RealDisk, disk: FaultyDisk, now: Now) -
     kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;
     let seed = random_id().as_u128() as u64;
     let node = Node::start(config, Arc::new(disk), seed, now).map_err(text)?;
-    Ok(LockedNode { node, locks })
+    Ok(LockedNode { node, locks, requests })
 }
 
 /// Creates a directory and locks it as Kafka does.

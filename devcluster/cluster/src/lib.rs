@@ -44,12 +44,16 @@ mod spec;
 mod state_file;
 mod status;
 mod targets;
+mod trace_stream;
+mod traffic;
+mod traffic_requests;
 mod up;
 
 pub use kr_node::{
-    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RuleError, RuleState, RuleStatus, Selector,
+    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RequestOutcome, RuleError, RuleState, RuleStatus, Selector,
     SelectorError, Source, injectable_errors, parse_feature_level,
 };
+pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
 pub use crate::cluster::{Cluster, End};
@@ -86,4 +90,6 @@ pub use crate::spec::{
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, profile_name};
 pub use crate::targets::{Partition, Target, TargetError};
+pub use crate::trace_stream::{Trace, TraceEvent};
+pub use crate::traffic::TraceOptions;
 pub use crate::up::{Up, up};

@@ -237,6 +237,7 @@ pub(crate) async fn start(
     let (notices, _) = broadcast::channel(NOTICES);
     let fault_rules = kr_node::FaultRules::default();
     let replication = properties::replication_defaults(&state);
+    let traffic = Arc::new(crate::traffic::Traffic::default());
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),
@@ -246,6 +247,7 @@ pub(crate) async fn start(
         seed,
         node_secret: random_secret(),
         fault_rules: fault_rules.clone(),
+        traffic: Arc::clone(&traffic),
         settings,
         replication: replication.clone(),
     };
@@ -270,6 +272,7 @@ pub(crate) async fn start(
         node_secret,
         registry,
         fault_rules,
+        traffic,
         lock,
         ended,
         replication,

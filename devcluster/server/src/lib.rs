@@ -29,7 +29,7 @@ pub use crate::faulty_disk::{DiskDefect, FaultyDisk};
 pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, Freeze, NodeHandle};
 pub use crate::limits::Limits;
-pub use crate::locked_node::LockedNode;
+pub use crate::locked_node::{LockedNode, RequestSink};
 pub use crate::net::login::{check_tls, tls_config};
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
 

@@ -3,12 +3,21 @@
 use std::io;
 
 use kr_log::DirLock;
-use kr_node::{Event, ForcedRebalance, Node, NodeStatus, Output, SocketRules};
+use kr_node::{Event, ForcedRebalance, Node, NodeStatus, Observation, ObservedDetail, Output, SocketRules};
 use kr_wire::time::{Mono, Now};
 
 use crate::Core;
+use crate::clock::Clock;
 use crate::handle::NodeHandle;
 use crate::server::{NodeServer, ServerConfig};
+
+/// Receiver of the reports about the requests of a node. Both callbacks run on the node's thread.
+pub struct RequestSink {
+    /// Returns the requests to report. It is called before each event.
+    pub detail: Box<dyn Fn() -> ObservedDetail + Send>,
+    /// Receives a report with the current time, before the response is written to its socket.
+    pub observe: Box<dyn FnMut(Observation, Now) + Send>,
+}
 
 /// Node together with the locks of its log directories.
 pub struct LockedNode {
@@ -16,6 +25,8 @@ pub struct LockedNode {
     pub node: Node,
     /// Locks, which are released after the node has closed its files.
     pub locks: Vec<DirLock>,
+    /// Receiver of the served requests.
+    pub requests: RequestSink,
 }
 
 impl LockedNode {
@@ -32,13 +43,28 @@ impl LockedNode {
     ) -> io::Result<NodeHandle<NodeStatus>> {
         NodeServer::spawn(config, start)
     }
+
+    fn report_requests(&mut self) {
+        while let Some(observation) = self.node.poll_observation() {
+            (self.requests.observe)(observation, Clock::of_process().now());
+        }
+    }
+}
+
+impl Drop for LockedNode {
+    fn drop(&mut self) {
+        self.node.end_observation();
+        self.report_requests();
+    }
 }
 
 impl Core for LockedNode {
     type Status = NodeStatus;
 
     fn handle(&mut self, event: Event, now: Now) {
+        self.node.observe((self.requests.detail)());
         self.node.handle(event, now);
+        self.report_requests();
     }
 
     fn poll_output(&mut self) -> Option<Output> {
@@ -54,7 +80,9 @@ impl Core for LockedNode {
     }
 
     fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
-        self.node.force_rebalance(only, now)
+        let rebalances = self.node.force_rebalance(only, now);
+        self.report_requests();
+        rebalances
     }
 
     fn status(&self) -> NodeStatus {

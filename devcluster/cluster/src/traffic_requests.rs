@@ -1,0 +1,29 @@
+//! Requests of other processes for the clients and the trace of a cluster.
+
+use std::time::Duration;
+
+use kr_traffic::ClientList;
+
+use crate::control::{Remote, RemoteError, Reply, Request, invalid_response};
+use crate::trace_stream::Trace;
+use crate::traffic::TraceOptions;
+
+impl Remote {
+    /// Returns the clients that were connected within `since`. Starts all counts again if `reset` is true.
+    pub async fn clients(&self, since: Duration, reset: bool) -> Result<ClientList, RemoteError> {
+        let request =
+            Request::Clients { since_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX), reset };
+        match self.call(&request, self.action_timeout()).await? {
+            Reply::Clients(list) => Ok(list),
+            other => Err(invalid_response(&other)),
+        }
+    }
+
+    /// Starts a trace. It gets every request that a node receives after this call has returned.
+    pub async fn trace(&self, options: TraceOptions) -> Result<Trace, RemoteError> {
+        match self.open(&Request::Trace(Box::new(options)), self.action_timeout()).await? {
+            (Reply::Trace, stream) => Ok(Trace::new(stream)),
+            (other, _) => Err(invalid_response(&other)),
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Finding about errors that a client keeps receiving.
+//!
+//! Clients recover from retriable errors by themselves, so these must last for a while. Errors that are a step of the
+//! protocol never count.
+
+use std::time::Duration;
+
+use kr_node::ServedRequest;
+use kr_wire::api::ApiKey;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::time::Now;
+
+use super::report::{ClientFinding, FindingKind};
+use super::shortened;
+use super::windows::{Peak, seconds};
+use crate::trace::api_name;
+
+/// Requests with an error that is not retriable which make a finding.
+const PERMANENT_ERRORS: usize = 5;
+/// Requests with a retriable error which make a finding, if they last for [`RETRIABLE_SPAN`].
+const RETRIABLE_ERRORS: usize = 10;
+const RETRIABLE_SPAN: Duration = Duration::from_secs(5);
+/// Requests with a retriable error which make a finding in any time.
+const RAPID_ERRORS: usize = 50;
+/// Pause after which the count of an error starts again. It is longer than the backoff of all libraries.
+const RUN_PAUSE: Duration = Duration::from_secs(15);
+/// Maximum number of different errors to remember for a client.
+const MAX_ERRORS: usize = 32;
+
+/// Errors that correct clients receive in normal operation.
+const ORDINARY: [ErrorCode; 9] = [
+    ErrorCode::CONCURRENT_TRANSACTIONS,
+    ErrorCode::ELECTION_NOT_NEEDED,
+    ErrorCode::FETCH_SESSION_ID_NOT_FOUND,
+    ErrorCode::INVALID_FETCH_SESSION_EPOCH,
+    ErrorCode::MEMBER_ID_REQUIRED,
+    ErrorCode::REBALANCE_IN_PROGRESS,
+    ErrorCode::STALE_MEMBER_EPOCH,
+    ErrorCode::TOPIC_ALREADY_EXISTS,
+    ErrorCode::UNSTABLE_OFFSET_COMMIT,
+];
+
+/// Way in which a request has failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Problem {
+    Code(ErrorCode),
+    /// The node refused the login or closed the connection for this reason.
+    Closed(String),
+}
+
+/// Requests of one API that had the same problem without a long pause.
+#[derive(Debug)]
+struct ErrorRun {
+    api_key: i16,
+    problem: Problem,
+    count: usize,
+    injected: usize,
+    first: Now,
+    last: Now,
+    /// Last run that made a finding, with the number of its injected errors.
+    reported: Option<(Peak, usize)>,
+}
+
+/// Errors of one client.
+#[derive(Debug, Default)]
+pub(super) struct Errors {
+    pub(super) failed_requests: u64,
+    runs: Vec<ErrorRun>,
+}
+
+/// Returns the problems of a request, each with true if a fault rule caused it.
+fn problems(served: &ServedRequest) -> impl Iterator<Item = (Problem, bool)> {
+    let is_negotiation = served.header.api_key == ApiKey::ApiVersions as i16;
+    let codes = served.errors.iter().filter_map(move |code| {
+        let is_injected = served.rule_that_returned(*code).is_some();
+        let is_ordinary =
+            ORDINARY.contains(code) || is_negotiation && *code == ErrorCode::UNSUPPORTED_VERSION;
+        (is_injected || !is_ordinary).then_some((Problem::Code(*code), is_injected))
+    });
+    let closed = served.reason.as_deref().filter(|_| served.errors.is_empty());
+    codes.chain(closed.map(|reason| (Problem::Closed(shortened(reason)), !served.faults.is_empty())))
+}
+
+/// Returns true if a request counts as failed.
+pub(super) fn has_problem(served: &ServedRequest) -> bool {
+    problems(served).next().is_some()
+}
+
+impl Errors {
+    pub(super) fn add(&mut self, served: &ServedRequest, now: Now) {
+        self.failed_requests += u64::from(has_problem(served));
+        for (problem, is_injected) in problems(served) {
+            self.run_of(served.header.api_key, problem, now).add(is_injected, now);
+        }
+    }
+
+    fn run_of(&mut self, api_key: i16, problem: Problem, now: Now) -> &mut ErrorRun {
+        if let Some(known) = self.runs.iter().position(|run| run.api_key == api_key && run.problem == problem)
+        {
+            return &mut self.runs[known];
+        }
+        if self.runs.len() >= MAX_ERRORS {
+            self.runs.sort_by_key(|run| (run.reported.is_some(), run.last.mono));
+            self.runs.remove(0);
+        }
+        self.runs.push(ErrorRun {
+            api_key,
+            problem,
+            count: 0,
+            injected: 0,
+            first: now,
+            last: now,
+            reported: None,
+        });
+        self.runs.last_mut().expect("it was just added")
+    }
+
+    pub(super) fn findings(&self) -> impl Iterator<Item = ClientFinding> {
+        self.runs.iter().filter_map(ErrorRun::finding)
+    }
+}
+
+impl ErrorRun {
+    fn add(&mut self, is_injected: bool, now: Now) {
+        if now.mono - self.last.mono > RUN_PAUSE {
+            (self.count, self.injected, self.first) = (0, 0, now);
+        }
+        self.count += 1;
+        self.injected += usize::from(is_injected);
+        self.last = now;
+        let span = now.mono - self.first.mono;
+        let is_repeated = match self.problem {
+            Problem::Code(code) if code.is_retriable() => {
+                self.count >= RAPID_ERRORS || self.count >= RETRIABLE_ERRORS && span >= RETRIABLE_SPAN
+            }
+            _ => self.count >= PERMANENT_ERRORS,
+        };
+        if is_repeated {
+            self.reported = Some((Peak { count: self.count, span, last: now }, self.injected));
+        }
+    }
+
+    fn finding(&self) -> Option<ClientFinding> {
+        let (peak, injected) = self.reported?;
+        let (count, span) = (peak.count, seconds(peak.span));
+        let requests =
+            api_name(self.api_key).map_or_else(|| "connections".to_owned(), |api| format!("{api} requests"));
+        let (result, advice) = match &self.problem {
+            Problem::Code(code) => (format!("failed with {}", code.name()), advice(*code)),
+            Problem::Closed(reason) => (
+                format!("were refused: {reason}"),
+                "correct this cause; the client itself may report only a closed connection",
+            ),
+        };
+        let by_rules =
+            if injected > 0 { format!(" ({injected} because of fault rules)") } else { String::new() };
+        let advice = if injected == count {
+            "remove the rule with `kr dev fault remove` when the test is over"
+        } else {
+            advice
+        };
+        Some(ClientFinding {
+            id: FindingKind::RepeatedError,
+            evidence: format!("{count} {requests} in {span} {result}{by_rules}"),
+            advice: advice.to_owned(),
+            last_seen_ms: peak.last.wall_ms,
+        })
+    }
+}
+
+fn advice(code: ErrorCode) -> &'static str {
+    match code {
+        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+        | ErrorCode::UNKNOWN_TOPIC_ID
+        | ErrorCode::INVALID_TOPIC_EXCEPTION => {
+            "correct the name of the topic, or create it; `kr dev trace --errors` shows the name"
+        }
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED
+        | ErrorCode::GROUP_AUTHORIZATION_FAILED
+        | ErrorCode::CLUSTER_AUTHORIZATION_FAILED
+        | ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => {
+            "grant the missing right with `kr acl add`; `kr dev logs` names it"
+        }
+        ErrorCode::SASL_AUTHENTICATION_FAILED | ErrorCode::UNSUPPORTED_SASL_MECHANISM => {
+            "correct the mechanism or the credentials; `kr dev logs` names the cause"
+        }
+        ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE => {
+            "send smaller records, or raise max.message.bytes of the topic"
+        }
+        ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND => {
+            "start the missing brokers, or compare min.insync.replicas with the replication factor"
+        }
+        ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION | ErrorCode::FENCED_MEMBER_EPOCH => {
+            "the member was removed from its group; poll more often than max.poll.interval.ms"
+        }
+        ErrorCode::PRODUCER_FENCED | ErrorCode::INVALID_PRODUCER_EPOCH => {
+            "give each instance its own transactional.id, and end transactions within transaction.timeout.ms"
+        }
+        _ if code.is_retriable() => {
+            "retries do not help; check the cluster with `kr doctor`, and see the items with `kr dev trace --errors`"
+        }
+        _ => {
+            "the same request cannot succeed, so handle the error; `kr dev trace --errors` shows its message"
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Finding about clients that repeat Metadata requests at a high rate.
+//!
+//! Only repetitions count. A client that asks for many different topics, or many instances that start at the same time,
+//! make no mistake.
+
+use std::collections::VecDeque;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::time::Duration;
+
+use kr_wire::time::Now;
+
+use super::report::{ClientFinding, FindingKind};
+use super::windows::{Burst, Threshold, seconds};
+
+/// Repetitions that make a finding. A client with default settings that retries after errors stays below it.
+const REPETITIONS: Threshold = Threshold { count: 30, within: Duration::from_secs(10) };
+/// Number of different requests to remember for a connection.
+const REMEMBERED: usize = 16;
+/// Repetitions that do not count on a new connection, because a client that starts waits for its topics.
+const FREE_REPETITIONS: u8 = 3;
+
+/// Recent Metadata requests of one connection.
+#[derive(Debug, Default)]
+pub(super) struct AskedMetadata {
+    hashes: VecDeque<u64>,
+    repetitions: u8,
+}
+
+/// Repeated Metadata requests of one client.
+#[derive(Debug, Default)]
+pub(super) struct MetadataRepetitions(Burst);
+
+impl MetadataRepetitions {
+    /// Counts a request with this encoded body.
+    pub(super) fn add(&mut self, body: &[u8], asked: &mut AskedMetadata, now: Now) {
+        let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(body);
+        if !asked.hashes.contains(&hash) {
+            asked.hashes.truncate(REMEMBERED - 1);
+            asked.hashes.push_front(hash);
+        } else if asked.repetitions < FREE_REPETITIONS {
+            asked.repetitions += 1;
+        } else {
+            self.0.add(now, REPETITIONS);
+        }
+    }
+
+    pub(super) fn finding(&self) -> Option<ClientFinding> {
+        self.0.peak().map(|peak| ClientFinding {
+            id: FindingKind::MetadataFlood,
+            evidence: format!(
+                "repeated its Metadata requests {} times in {}",
+                peak.count,
+                seconds(peak.span)
+            ),
+            advice: "many such clients overload the brokers; keep the results of topic lookups, \
+                     and leave metadata.max.age.ms and retry.backoff.ms at their defaults"
+                .to_owned(),
+            last_seen_ms: peak.last.wall_ms,
+        })
+    }
+}

@@ -1,0 +1,154 @@
+//! Findings about producers: `acks=0`, no idempotence, and a producer per record.
+//!
+//! A broker cannot see producer objects. It sees connections that carry a single record and are then closed, and the ids
+//! of idempotent producers.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use kr_node::ServedRequest;
+use kr_text::count::counted;
+use kr_wire::batch::BatchHeader;
+use kr_wire::ids::ProducerId;
+use kr_wire::produce::ProduceRequest;
+use kr_wire::time::{Mono, Now};
+
+use super::report::{ClientFinding, FindingKind};
+use super::windows::{Burst, Threshold, seconds};
+
+/// Producers with a single record that make a finding. Tests and shell commands create a few of them.
+pub(super) const SINGLE_USE_PRODUCERS: Threshold = Threshold { count: 10, within: Duration::from_secs(60) };
+/// Maximum lifetime of the connection of such a producer without an id. Clients close idle connections after 20 s or more.
+const SINGLE_USE_LIFETIME: Duration = Duration::from_secs(10);
+/// Number of producer ids to remember, so that a producer with connections to several brokers counts once.
+const KNOWN_PRODUCERS: usize = 32;
+
+/// Records that one connection has carried.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Written {
+    #[default]
+    Nothing,
+    /// One record, which was the first of its producer in its partition.
+    FirstRecord(Option<ProducerId>),
+    More,
+}
+
+/// Records that were produced with a risky setting.
+#[derive(Clone, Copy, Debug, Default)]
+struct RiskyRecords {
+    count: u64,
+    last_ms: i64,
+}
+
+impl RiskyRecords {
+    fn add(&mut self, count: u64, at_ms: i64) {
+        *self = Self { count: self.count + count, last_ms: self.last_ms.max(at_ms) };
+    }
+}
+
+/// Produce requests of one client.
+#[derive(Debug, Default)]
+pub(super) struct Producing {
+    pub(super) records: u64,
+    without_acks: RiskyRecords,
+    without_idempotence: RiskyRecords,
+    /// True if a request had `acks=1`.
+    has_leader_acks: bool,
+    pub(super) single_use: Burst,
+    known_producers: VecDeque<ProducerId>,
+    /// Time at which the last connection with a single record was closed.
+    last_closed: Mono,
+}
+
+impl Producing {
+    /// Counts a Produce request. Returns the number of its records.
+    pub(super) fn add(&mut self, served: &ServedRequest, written: &mut Written, now: Now) -> u64 {
+        let Ok(request) = ProduceRequest::decode(served.header.api_version, &served.request) else {
+            return 0;
+        };
+        let partitions = request.topics.iter().flat_map(|topic| &topic.partitions);
+        let batches = partitions.filter_map(|partition| BatchHeader::parse(partition.records.as_ref()?).ok());
+        let before = self.records;
+        for batch in batches {
+            let count = u64::try_from(batch.count).unwrap_or(0);
+            self.records += count;
+            if request.acks == 0 {
+                self.without_acks.add(count, now.wall_ms);
+            } else if batch.producer_id.is_none() {
+                self.without_idempotence.add(count, now.wall_ms);
+                self.has_leader_acks |= request.acks == 1;
+            }
+            let is_first = count == 1 && batch.base_sequence.unwrap_or(0) == 0 && !served.has_failed();
+            *written = match written {
+                Written::Nothing if is_first => Written::FirstRecord(batch.producer_id),
+                _ => Written::More,
+            };
+        }
+        self.records - before
+    }
+
+    /// Handles a connection that the client has closed.
+    pub(super) fn closed(&mut self, written: Written, opened: Mono, now: Now) {
+        let Written::FirstRecord(producer) = written else { return };
+        let new_id = producer.filter(|id| !self.known_producers.contains(id));
+        // Connections that overlap may belong to one producer.
+        let is_successor = opened >= self.last_closed && now.mono - opened <= SINGLE_USE_LIFETIME;
+        if new_id.is_some() || is_successor {
+            self.single_use.add(now, SINGLE_USE_PRODUCERS);
+        }
+        self.last_closed = now.mono;
+        self.known_producers.extend(new_id);
+        if self.known_producers.len() > KNOWN_PRODUCERS {
+            self.known_producers.pop_front();
+        }
+    }
+
+    pub(super) fn absorb(&mut self, other: &Self, now: Now) {
+        self.records += other.records;
+        self.without_acks.add(other.without_acks.count, other.without_acks.last_ms);
+        self.without_idempotence.add(other.without_idempotence.count, other.without_idempotence.last_ms);
+        self.has_leader_acks |= other.has_leader_acks;
+        self.single_use.absorb(&other.single_use, now, SINGLE_USE_PRODUCERS);
+    }
+
+    pub(super) fn findings(&self) -> impl Iterator<Item = ClientFinding> {
+        let per_record = self.single_use.peak().map(|peak| ClientFinding {
+            id: FindingKind::ProducerPerRecord,
+            evidence: format!(
+                "{} producers in {} each connected, sent one record and disconnected",
+                peak.count,
+                seconds(peak.span)
+            ),
+            advice:
+                "each record pays for a new connection, and records are neither batched nor kept in order; \
+                     create one producer and share it"
+                    .to_owned(),
+            last_seen_ms: peak.last.wall_ms,
+        });
+        let risky = |id, records: RiskyRecords, how: &str, advice: &str| {
+            (records.count > 0).then(|| ClientFinding {
+                id,
+                evidence: format!("produced {} {how}", counted(records.count, "record")),
+                advice: advice.to_owned(),
+                last_seen_ms: records.last_ms,
+            })
+        };
+        let no_acks = risky(
+            FindingKind::NoAcks,
+            self.without_acks,
+            "with acks=0",
+            "the producer does not notice when a record is lost; set acks=all and enable.idempotence=true",
+        );
+        let no_idempotence = risky(
+            FindingKind::NoIdempotence,
+            self.without_idempotence,
+            if self.has_leader_acks {
+                "with acks=1 and without a producer id"
+            } else {
+                "without a producer id"
+            },
+            "a retry can duplicate or reorder records; set enable.idempotence=true and acks=all",
+        );
+        [per_record, no_acks, no_idempotence].into_iter().flatten()
+    }
+}
