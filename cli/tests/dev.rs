@@ -24,6 +24,8 @@ mod running;
 mod secure;
 #[path = "dev/selection.rs"]
 mod selection;
+#[path = "dev/trace.rs"]
+mod trace;
 #[path = "dev/waiting.rs"]
 mod waiting;
 

@@ -5,6 +5,7 @@
 
 mod acls;
 mod add_user;
+mod clients;
 mod cluster_file;
 mod clusters;
 mod degrade;
@@ -37,6 +38,8 @@ mod shape_args;
 mod snapshot;
 mod status;
 mod test_data;
+mod trace;
+mod trace_text;
 mod transfer;
 mod up;
 
@@ -67,6 +70,10 @@ pub enum DevCommand {
     Run(run::RunArgs),
     /// Show the logs of nodes
     Logs(logs::LogsArgs),
+    /// Print the requests of clients as they happen
+    Trace(trace::TraceArgs),
+    /// List clients with their rates and their common mistakes
+    Clients(clients::ClientsArgs),
     /// Show the ACLs that clients needed on a cluster with --learn-acls
     Acls(acls::AclsArgs),
     /// Add a user with its credentials and client files to a secured cluster
@@ -162,6 +169,8 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Env(args) => env::run(&args, context),
         DevCommand::Run(args) => run::run(args, context).await,
         DevCommand::Logs(args) => logs::run(args, context).await,
+        DevCommand::Trace(args) => trace::run(args, context).await,
+        DevCommand::Clients(args) => clients::run(args, context).await,
         DevCommand::Acls(args) => acls::run(&args, context),
         DevCommand::AddUser(args) => add_user::run(args, context).await,
         DevCommand::Renew(args) => renew::run(args, context).await,

@@ -1,7 +1,7 @@
 //! Options that select requests, for fault rules and the trace.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use kr_devcluster::{Api, Remote, Selector, Source};
+use kr_devcluster::{Api, Remote, Selector, SelectorError, Source};
 use kr_text::ranges::Ranges;
 use kr_text::spelling::nearest;
 
@@ -80,7 +80,8 @@ impl SelectorArgs {
             from: self.from.clone(),
         };
         match selector.check() {
-            Ok(()) => Ok(selector),
+            // The trace shows logins. Fault rules refuse them in their own check.
+            Ok(()) | Err(SelectorError::Login(_)) => Ok(selector),
             Err(error) => {
                 Err(error.hint().into_iter().fold(CliError::usage(error.to_string()), CliError::hint))
             }
@@ -88,7 +89,7 @@ impl SelectorArgs {
     }
 }
 
-fn parse_api(text: &str) -> Result<Api, String> {
+pub(super) fn parse_api(text: &str) -> Result<Api, String> {
     Api::find(text).ok_or_else(|| match nearest(text, Api::all().map(Api::name)) {
         Some(name) => format!("Kafka has no such API; did you mean {name}?"),
         None => {

@@ -171,7 +171,8 @@ pub(super) fn register_context(
     }
 }
 
-fn report_ready(fd: u32, ready: &ReadyCluster) -> Result<(), CliError> {
+/// Writes a line of JSON to the descriptor of `--ready-fd`.
+pub(super) fn report_ready(fd: u32, ready: &impl Serialize) -> Result<(), CliError> {
     let failed = |error: std::io::Error| {
         CliError::failed(format!("cannot write to file descriptor {fd}")).caused_by(error)
     };

@@ -49,6 +49,7 @@ use Effect::{Changes, Local, LosesData, Reads, Streams};
 pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev acls", "cli/tests/dev.rs"),
     ("dev add-user", "cli/tests/dev.rs"),
+    ("dev clients", "cli/tests/dev/trace.rs"),
     ("dev down", "cli/tests/dev.rs"),
     ("dev env", "cli/tests/dev.rs"),
     ("dev export", "cli/tests/dev.rs"),
@@ -82,6 +83,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev status", "cli/tests/dev.rs"),
     ("dev stop", "cli/tests/dev.rs"),
     ("dev supervise", "cli/tests/dev.rs"),
+    ("dev trace", "cli/tests/dev/trace.rs"),
     ("dev up", "cli/tests/dev.rs"),
     ("apply", "cli/tests/dev/cluster_file.rs: it needs files"),
     ("export", "cli/tests/dev/cluster_file.rs: it prints a file"),

@@ -1,0 +1,110 @@
+//! `kr dev clients`: lists the clients of a cluster with their rates, and with findings about common mistakes.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kr_devcluster::ClientReport;
+use kr_text::duration::parse_duration;
+use kr_text::size::human_bytes;
+
+use super::clusters::{WhichArgs, remote_error, running};
+use crate::commands::prelude::*;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr dev clients
+  kr dev clients --since 1h -o json
+  kr dev clients --check --reset";
+
+/// Arguments of `kr dev clients`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ClientsArgs {
+    #[command(flatten)]
+    name: WhichArgs,
+
+    /// Also show clients that disconnected within this time, and omit older findings
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "15m")]
+    since: Duration,
+
+    /// Exit with code 3 if there is a finding
+    #[arg(long)]
+    check: bool,
+
+    /// Afterwards, forget all findings, counts and disconnected clients
+    #[arg(long)]
+    reset: bool,
+}
+
+/// Runs `kr dev clients`.
+pub async fn run(args: ClientsArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let remote = running(context, &args.name.name(context)?)?;
+    let list = remote.clients(args.since, args.reset).await.map_err(remote_error)?;
+    let has_findings = list.clients.iter().any(|client| !client.findings.is_empty());
+    let exit = context.show(&Report::of(list.clients))?;
+    if list.forgotten > 0 {
+        let forgotten = counted(list.forgotten, "disconnected client");
+        context.warn(&format!("warning: the cluster has forgotten {forgotten}, because its table was full"));
+    }
+    Ok(if args.check && has_findings { Exit::CONDITION } else { exit })
+}
+
+const COLUMNS: Columns<ClientReport> = &[
+    ("CLIENT ID", |row| Cell::text_or_dash(Some(&row.client_id).filter(|id| !id.is_empty()))),
+    ("SOFTWARE", |row| {
+        let software = row.software_name.as_ref().zip(row.software_version.as_ref());
+        Cell::text_or_dash(software.map(|(name, version)| format!("{name} {version}")))
+    }),
+    ("USER", |row| Cell::text_or_dash(row.user.as_deref())),
+    ("STATE", |row| match row.connections {
+        0 => Cell::text(format!("left {} ago", age(row.last_seen_ms))).styled(TextStyle::Faint),
+        _ => Cell::text("connected"),
+    }),
+    ("REQUESTS/S", |row| Cell::number(format!("{:.1}", row.requests_per_second))),
+    ("IN/S", |row| Cell::number(human_bytes(row.bytes_in_per_second as u64))),
+    ("OUT/S", |row| Cell::number(human_bytes(row.bytes_out_per_second as u64))),
+    ("FAILED", |row| Cell::number(row.failed_requests)),
+    ("FINDINGS", |row| {
+        let mut names: Vec<_> = row.findings.iter().map(|finding| finding.id.name()).collect();
+        names.dedup();
+        Cell::list(names).styled_if(!row.findings.is_empty(), TextStyle::Warning)
+    }),
+    ("HOST", |row| Cell::text(&row.host)),
+    ("CONNECTIONS", |row| Cell::number(row.connections)),
+    ("REQUESTS", |row| Cell::number(row.requests.values().sum::<u64>())),
+    ("PRODUCED", |row| Cell::number(row.produced_records)),
+    ("RECORDS/S", |row| Cell::number(format!("{:.1}", row.records_per_second))),
+];
+
+/// Number of columns without `-o wide`.
+const NARROW_COLUMNS: usize = 9;
+
+impl Item for ClientReport {
+    const KIND: &'static str = "kr.dev.clients/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        let table = Table::of_items(items, COLUMNS).wide_after(NARROW_COLUMNS);
+        page.table_or(&table, "no clients; commands of kr count only with `-X client.id=NAME`");
+        for client in items {
+            for finding in &client.findings {
+                let (id, age) = (finding.id.name(), age(finding.last_seen_ms));
+                page.heading(&format!("{id}: client \"{}\", {age} ago", client.client_id));
+                page.fields([("evidence", finding.evidence.clone()), ("advice", finding.advice.clone())]);
+            }
+        }
+    }
+
+    fn name(&self) -> String {
+        self.client_id.clone()
+    }
+}
+
+published!(ClientReport, "dev clients");
+
+fn age(time_ms: i64) -> String {
+    match (Timestamp::now().as_millisecond() - time_ms).max(0) / 1000 {
+        seconds @ ..120 => format!("{seconds}s"),
+        seconds @ ..7200 => format!("{}m", seconds / 60),
+        seconds => format!("{}h", seconds / 3600),
+    }
+}

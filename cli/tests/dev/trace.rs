@@ -1,0 +1,98 @@
+//! Tests of `kr dev trace` and `kr dev clients`.
+
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Child, Stdio};
+
+use serde_json::{Value, json};
+
+use super::{User, signal, text};
+
+const APP: [&str; 2] = ["-X", "client.id=app"];
+
+/// Starts a trace and waits until it is ready.
+fn start_trace(user: &User, args: &[&str]) -> Child {
+    let mut command = user.command(&[&["dev", "trace"], args].concat());
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("kr runs");
+    let mut line = String::new();
+    BufReader::new(child.stderr.as_mut().expect("the stream is piped"))
+        .read_line(&mut line)
+        .expect("it is text");
+    assert!(line.starts_with("tracing cluster \"dev\""), "{line}");
+    child
+}
+
+/// Interrupts a trace and returns all its output.
+fn stop_trace(mut child: Child) -> String {
+    signal("-TERM", child.id().into());
+    let mut output = String::new();
+    child.stdout.as_mut().expect("the stream is piped").read_to_string(&mut output).expect("it is text");
+    assert_eq!(child.wait().expect("the process ends").code(), Some(130));
+    output
+}
+
+#[test]
+fn trace_shows_the_selected_requests_across_a_restart() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "orders:1", "--topic", "other:1"]);
+    let whole = start_trace(&user, &["--api", "Produce", "--topic", "orders", "-o", "json"]);
+    let first = start_trace(&user, &["--api", "Produce", "-n", "1"]);
+    user.produce("orders", 0..1);
+    user.produce_with(&["orders", APP[0], APP[1]], 1..2);
+    user.produce_with(&["other", APP[0], APP[1]], 2..3);
+    user.done(&["dev", "kill", "1"]);
+    user.done(&["dev", "start", "1", "--wait"]);
+    user.produce_with(&["orders", APP[0], APP[1]], 3..4);
+
+    let lines: Vec<Value> =
+        stop_trace(whole).lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
+    let records = "/request/topic_data/0/partition_data/0/records/batches/0/records/0/value";
+    let values: Vec<_> = lines.iter().filter_map(|line| line.pointer(records)).collect();
+    assert_eq!(values, [&json!("1"), &json!("3")], "{lines:?}");
+    let first = first.wait_with_output().expect("the process ends");
+    assert!(first.status.success() && text(&first.stdout).trim_end().ends_with("-> orders-0@1"), "{first:?}");
+    assert_eq!(user.fails(&["dev", "trace", "-n", "1", "--for", "1ms"]).0, 3);
+}
+
+#[test]
+fn trace_of_all_senders_has_no_password() {
+    let user = User::new();
+    user.done(&[
+        "dev",
+        "up",
+        "-d",
+        "-n",
+        "1",
+        "--controllers",
+        "1",
+        "--roles",
+        "separate",
+        "--port",
+        "0",
+        "--secure",
+        "plain",
+    ]);
+    let trace = start_trace(&user, &["--from", "client,kr,node", "-o", "json"]);
+    user.done(&["config", "set", "--broker", "1", "ssl.keystore.password=hunter2", "--dry-run"]);
+    let output = stop_trace(trace);
+    assert!(
+        output.contains("SaslAuthenticate") && output.contains("[hidden]") && !output.contains("hunter2")
+    );
+}
+
+#[test]
+fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "orders:1"]);
+    user.produce("orders", 0..3);
+    assert!(user.done(&["dev", "clients", "--check"]).starts_with("no clients"));
+    user.produce_with(&["orders", "--acks", "1", APP[0], APP[1]], 0..3);
+    user.done(&["dev", "kill", "1"]);
+    let client = user.item(&["dev", "clients"]);
+    assert_eq!((&client["client_id"], &client["connections"]), (&json!("app"), &json!(0)));
+    assert_eq!(
+        (&client["produced_records"], &client["findings"][0]["id"]),
+        (&json!(3), &json!("no-idempotence"))
+    );
+    assert_eq!(user.fails(&["dev", "clients", "--check", "--reset"]).0, 3);
+    assert_eq!(user.item(&["dev", "clients", "--check"]), Value::Null);
+}
