@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
 use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter};
-use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig};
+use kr_server::{
+    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig,
+};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 

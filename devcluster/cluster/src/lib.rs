@@ -50,8 +50,8 @@ mod traffic_requests;
 mod up;
 
 pub use kr_node::{
-    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RequestOutcome, RuleError, RuleState, RuleStatus, Selector,
-    SelectorError, Source, injectable_errors, parse_feature_level,
+    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RequestOutcome, RuleError, RuleState,
+    RuleStatus, Selector, SelectorError, Source, injectable_errors, parse_feature_level,
 };
 pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
