@@ -186,7 +186,7 @@ impl Cluster {
             pid: Some(std::process::id()),
             uptime_ms: Some(self.inner.started.elapsed().as_millis() as u64),
             controller: readiness::controller(&seen),
-            faults: self.ask(|reply| Command::Fault(FaultCommand::List(reply))).await.unwrap_or_default(),
+            faults: self.active_faults().await,
             ..ClusterStatus::down(state, self.inner.cluster_dir.dir().display().to_string())
         };
         if let Some(cluster) = readiness::controller_status(&seen) {

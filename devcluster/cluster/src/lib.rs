@@ -6,6 +6,7 @@
 //! The behaviour of the nodes is defined in `kr_node`.
 
 mod adoption;
+mod chaos;
 mod cluster;
 mod cluster_dir;
 mod control;
@@ -56,6 +57,8 @@ pub use kr_node::{
 pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
+pub use crate::chaos::run::{Chaos, ChaosEvent, ChaosSummary};
+pub use crate::chaos::schedule::{ChaosKind, Schedule, Step};
 pub use crate::cluster::{Cluster, End};
 pub use crate::cluster_dir::{ClusterDir, PROCESS_LOG};
 pub use crate::control::{Remote, RemoteError, Reply, Request};

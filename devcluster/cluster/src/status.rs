@@ -63,7 +63,7 @@ pub struct ClusterStatus {
 /// A fault that has not ended.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct ActiveFault {
-    /// Verb of `kr dev` that injected it, such as `kill`, `slow` or `fill-disk`; `fault` for a fault rule.
+    /// Verb of `kr dev` that injected it, such as `kill`, `slow` or `fill-disk`; `rule` for a fault rule.
     pub fault: String,
     /// Ids of the nodes that it is aimed at; empty for a rule on all nodes.
     pub nodes: Vec<i32>,

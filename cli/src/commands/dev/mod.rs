@@ -6,6 +6,7 @@
 mod acls;
 mod add_user;
 mod clients;
+mod chaos;
 mod cluster_file;
 mod clusters;
 mod degrade;

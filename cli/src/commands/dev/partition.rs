@@ -1,6 +1,6 @@
 //! `kr dev partition` and `kr dev heal`: cut the network between nodes, and undo all faults.
 
-use kr_devcluster::{Fault, NodeReport, NodeView};
+use kr_devcluster::{Fault, NodeReport, NodeView, RuleStatus};
 
 use super::clusters::{WhichArgs, remote_error, running};
 use super::process::{self, ForArgs, WaitArgs};
@@ -98,7 +98,15 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
 /// Undoes all faults and prints the result of each node.
 pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliError> {
     let remote = running(context, &args.name.name(context)?)?;
+    // A cluster that an earlier release has started has no rules, and refuses the request.
+    let rules = remote.rules().await.unwrap_or_default();
     let reports = remote.heal().await.map_err(remote_error)?;
+    for RuleStatus { id, rule, hits, .. } in rules {
+        context.note(&match hits {
+            0 => format!("warning: removed fault rule {id}, which never fired: {rule}"),
+            hits => format!("removed fault rule {id} after {}: {rule}", counted(hits as usize, "hit")),
+        });
+    }
     let report = process::outcomes(reports, |NodeReport { node, state, changed, .. }| HealedNodeRow {
         node,
         state,

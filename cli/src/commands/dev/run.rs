@@ -13,6 +13,7 @@ use kr_devcluster::{Cluster, ClusterDir, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
+use super::chaos::{self, ChaosArgs, ChaosRun};
 use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
@@ -43,6 +44,9 @@ pub struct RunArgs {
     /// Give the command the credentials of this user [default: admin]
     #[arg(long, value_name = "NAME", requires = "users")]
     user: Option<String>,
+
+    #[command(flatten)]
+    chaos: ChaosArgs,
 
     /// Command with its arguments
     #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true, value_name = "COMMAND")]
@@ -127,24 +131,34 @@ async fn with_cluster(
     }
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
+    let variables = variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?;
+    let mut chaos = args.chaos.start(cluster, context).await;
     let child = Command::new(program)
         .args(arguments)
         .env_clear()
         .envs(context.environment.variables())
-        .envs(variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?)
+        .envs(variables)
         .env(RUN_VARIABLE, &cluster.state().cluster_id)
         .kill_on_drop(true)
         .spawn();
-    match child {
-        Ok(child) => wait_for_command(child, cluster, signals, context).await,
-        Err(error) => Ok(report_spawn_failure(program, error, context)),
+    let exit = match child {
+        Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
+        Err(error) => return Ok(report_spawn_failure(program, error, context)),
+    };
+    if let Some(chaos) = chaos {
+        chaos.finish(exit, context).await;
     }
+    for unused in cluster.rules().await.iter().filter(|status| status.hits == 0) {
+        context.note(&format!("warning: fault rule {} never fired: {}", unused.id, unused.rule));
+    }
+    Ok(exit)
 }
 
 /// Waits for the command and forwards signals to it. A command that ignores them is still waited for.
 async fn wait_for_command(
     mut child: Child,
     cluster: &Cluster,
+    mut chaos: Option<&mut ChaosRun>,
     signals: &mut CommandSignals,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
@@ -156,6 +170,7 @@ async fn wait_for_command(
                 return Ok(exit_of(status.map_err(failed)?));
             }
             received = signals.next() => forward_signal(received, &child),
+            event = ChaosRun::next_event(chaos.as_deref_mut()) => chaos::print_event(&event, context),
             end = cluster.ended(), if has_cluster => {
                 has_cluster = false;
                 if end == End::DirectoryDeleted {

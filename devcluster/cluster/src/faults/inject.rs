@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kr_node::RuleState;
+use kr_text::count::counted;
+
 use super::fault::{Fault, FaultError};
 use super::ledger::Effect;
 use crate::cluster::Cluster;
 use crate::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
 use crate::dispatcher::{Command, FaultCommand};
 use crate::links::Links;
-use crate::status::{Action, NodeReport};
+use crate::status::{Action, ActiveFault, NodeReport};
 use crate::targets::{Target, TargetError};
 
 impl Cluster {
@@ -68,10 +71,30 @@ impl Cluster {
         Ok(reports.unwrap_or_default())
     }
 
-    /// Ends all faults: restores links and disks, resumes frozen nodes and starts stopped ones. Returns one report per
-    /// node.
+    /// Ends all faults: removes the fault rules, restores links and disks, resumes frozen nodes and starts stopped ones.
+    /// Returns one report per node.
     pub async fn heal(&self) -> Vec<NodeReport> {
+        self.remove_all_rules().await;
         self.ask(|reply| Command::Fault(FaultCommand::Heal(reply))).await.unwrap_or_default()
+    }
+
+    /// Returns the faults that have not ended, then the fault rules that can still fire.
+    pub(crate) async fn active_faults(&self) -> Vec<ActiveFault> {
+        let mut faults =
+            self.ask(|reply| Command::Fault(FaultCommand::List(reply))).await.unwrap_or_default();
+        let rules = self.rules().await.into_iter().filter(|status| status.state == RuleState::Active);
+        faults.extend(rules.map(|status| ActiveFault {
+            fault: "rule".to_owned(),
+            details: Some(format!(
+                "{}: {} ({})",
+                status.id,
+                status.rule,
+                counted(status.hits as usize, "hit")
+            )),
+            nodes: status.rule.selector.nodes,
+            ends_in_ms: status.ends_in_ms,
+        }));
+        faults
     }
 
     fn check_log_dir(&self, nodes: &BTreeSet<i32>, number: u32) -> Result<(), FaultError> {

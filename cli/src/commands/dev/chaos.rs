@@ -1,0 +1,106 @@
+//! Options and messages of `kr dev run --chaos`. All messages go to stderr, because stdout belongs to the command.
+
+use clap::builder::PossibleValuesParser;
+use kr_devcluster::{Chaos, ChaosEvent, ChaosKind, ChaosSummary, Cluster, Schedule, Step};
+use kr_text::duration::show_duration;
+
+use crate::commands::prelude::*;
+
+/// Value of `--faults` that selects every kind.
+const ALL: &str = "all";
+
+/// Options for a random schedule of faults.
+#[derive(Debug, Args)]
+pub(super) struct ChaosArgs {
+    /// Inject random faults that a correct application survives, and print their seed and schedule
+    #[arg(long)]
+    chaos: bool,
+
+    /// Repeat the schedule of this seed [default: random]
+    #[arg(long, value_name = "NUMBER", requires = "chaos")]
+    seed: Option<u64>,
+
+    /// Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all
+    /// but reject]
+    #[arg(long, value_name = "KINDS", value_delimiter = ',', requires = "chaos")]
+    #[arg(value_parser = PossibleValuesParser::new(ChaosKind::ALL.map(ChaosKind::name).into_iter().chain([ALL])))]
+    faults: Vec<String>,
+}
+
+/// Running schedule, with its seed.
+pub(super) struct ChaosRun {
+    chaos: Chaos,
+    seed: u64,
+}
+
+impl ChaosArgs {
+    /// Prints the first round of the schedule and starts it. Returns `None` without `--chaos`.
+    pub(super) async fn start(&self, cluster: &Cluster, context: &mut Context) -> Option<ChaosRun> {
+        if !self.chaos {
+            return None;
+        }
+        let is_selected = |kind: &ChaosKind| match self.faults.is_empty() {
+            true => kind.is_default(),
+            false => self.faults.iter().any(|name| name == ALL || name == kind.name()),
+        };
+        let (seed, state) = (self.seed.unwrap_or_else(Schedule::random_seed), cluster.state());
+        let schedule = Schedule {
+            seed,
+            kinds: ChaosKind::ALL.into_iter().filter(is_selected).collect(),
+            brokers: state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect(),
+            nodes: state.nodes.len(),
+        };
+        context.warn(&format!(
+            "chaos: seed {seed}; the time starts when the command first produces or consumes"
+        ));
+        print_steps(&schedule.round(0), context);
+        Some(ChaosRun { chaos: Chaos::start(cluster.clone(), schedule).await, seed })
+    }
+}
+
+impl ChaosRun {
+    /// Waits for the next event of a schedule, or for ever if there is none.
+    pub(super) async fn next_event(run: Option<&mut Self>) -> ChaosEvent {
+        match run {
+            Some(run) => run.chaos.next_event().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Stops the schedule and prints what it has hit.
+    pub(super) async fn finish(self, exit: Exit, context: &mut Context) {
+        let summary = self.chaos.stop().await;
+        context.warn(&describe(&summary));
+        if exit != Exit::DONE {
+            context
+                .warn(&format!("chaos: the command failed; repeat the schedule with --seed {}", self.seed));
+        }
+    }
+}
+
+/// Prints an event of a running schedule.
+pub(super) fn print_event(event: &ChaosEvent, context: &mut Context) {
+    match event {
+        ChaosEvent::Round(steps) => print_steps(steps, context),
+        ChaosEvent::Skipped(step, reason) => context.note(&format!("chaos: {step} is skipped: {reason}")),
+    }
+}
+
+fn print_steps(steps: &[Step], context: &mut Context) {
+    for step in steps {
+        context.note(&format!("chaos: {step}"));
+    }
+}
+
+fn describe(summary: &ChaosSummary) -> String {
+    let Some(elapsed) = summary.elapsed.map(show_duration) else {
+        return "warning: no fault was injected, because the command neither produced nor consumed"
+            .to_owned();
+    };
+    let hits = summary.hits.iter().filter(|(_, hits)| **hits > 0);
+    let hits: Vec<String> = hits.map(|(kind, hits)| format!("{} {hits}", kind.name())).collect();
+    match hits.is_empty() {
+        true => format!("warning: no fault hit the command, which ended after {elapsed}"),
+        false => format!("chaos: hits in {elapsed}: {}", hits.join(", ")),
+    }
+}

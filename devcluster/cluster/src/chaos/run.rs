@@ -1,0 +1,227 @@
+//! Injects the faults of a schedule into a cluster, and counts those that had an effect.
+//!
+//! The time of the schedule starts with the first request that produces or consumes, because a test may compile or start
+//! for a long time before. Each step waits for the one before, so a slow machine stretches the pauses and never shortens
+//! them.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use kr_node::{FaultAction, FaultRule, RuleState, RuleStatus};
+use kr_wire::api::ApiKey;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+
+use super::schedule::{ChaosKind, Schedule, Step, StepAction, times};
+use crate::cluster::Cluster;
+use crate::faults::fault::Fault;
+use crate::status::NodeView;
+
+/// Requests that start the time of the schedule.
+const FIRST_REQUESTS: [ApiKey; 7] = [
+    ApiKey::Produce,
+    ApiKey::Fetch,
+    ApiKey::JoinGroup,
+    ApiKey::ConsumerGroupHeartbeat,
+    ApiKey::ShareGroupHeartbeat,
+    ApiKey::StreamsGroupHeartbeat,
+    ApiKey::ShareFetch,
+];
+/// Pause between two checks for the first request.
+const FIRST_REQUEST_POLL: Duration = Duration::from_millis(10);
+/// Maximum number of events that wait to be read.
+const EVENTS: usize = 64;
+
+/// Event of a running schedule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChaosEvent {
+    /// A round after the first one begins, with these steps.
+    Round(Vec<Step>),
+    /// A step was left out, for this reason.
+    Skipped(Step, String),
+}
+
+/// Faults that had an effect.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ChaosSummary {
+    /// Time since the first request; `None` if nothing was produced or consumed.
+    pub elapsed: Option<Duration>,
+    /// Number of requests, groups or nodes that each kind has hit.
+    pub hits: BTreeMap<ChaosKind, u64>,
+}
+
+/// Schedule that runs until it is stopped or dropped.
+#[derive(Debug)]
+pub struct Chaos {
+    events: mpsc::Receiver<ChaosEvent>,
+    stop: oneshot::Sender<()>,
+    task: JoinHandle<ChaosSummary>,
+}
+
+impl Chaos {
+    /// Starts a schedule. The rules that begin with it are active when this function returns.
+    pub async fn start(cluster: Cluster, schedule: Schedule) -> Self {
+        let (sender, events) = mpsc::channel(EVENTS);
+        let (stop, stopped) = oneshot::channel();
+        let mut player =
+            Player { cluster, events: sender, rules: BTreeMap::new(), hits: BTreeMap::new(), began: None };
+        let opening = player.add_opening(&schedule.round(0)).await;
+        let trigger = opening.trigger;
+        let task = tokio::spawn(async move {
+            tokio::select! {
+                () = player.play(&schedule, opening) => {}
+                _ = stopped => {}
+            }
+            player.notice_first_request(trigger).await;
+            // This fails if the trigger is already removed.
+            let _ = player.cluster.remove_rules(trigger.as_slice()).await;
+            player.remove_rules(|_| true).await;
+            ChaosSummary { elapsed: player.began.map(|began| began.elapsed()), hits: player.hits }
+        });
+        Self { events, stop, task }
+    }
+
+    /// Waits for the next event. Cancelling the call loses none.
+    pub async fn next_event(&mut self) -> ChaosEvent {
+        match self.events.recv().await {
+            Some(event) => event,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Injects no more faults and removes the rules. The fault of a node still lasts until its time is up.
+    pub async fn stop(self) -> ChaosSummary {
+        drop(self.stop);
+        self.task.await.unwrap_or_default()
+    }
+}
+
+struct Player {
+    cluster: Cluster,
+    events: mpsc::Sender<ChaosEvent>,
+    /// Kinds of the rules whose hits are not counted yet, by id.
+    rules: BTreeMap<u64, ChaosKind>,
+    hits: BTreeMap<ChaosKind, u64>,
+    began: Option<Instant>,
+}
+
+/// Rules that are active before the time of the schedule starts.
+struct Opening {
+    /// Id of a rule without an effect that the first request hits.
+    trigger: Option<u64>,
+    /// Ids of the rules of the first steps, each with the time at which it ends.
+    ends: Vec<(Duration, u64)>,
+}
+
+impl Player {
+    /// Adds the rules that begin at time 0. They get no duration, because their time has not started yet.
+    async fn add_opening(&mut self, steps: &[Step]) -> Opening {
+        let trigger = self.cluster.add_rule(times(1, &FIRST_REQUESTS, FaultAction::Delay { ms: 0 })).await;
+        let mut ends = Vec::new();
+        for step in steps {
+            let Some(rule) = opening_rule(step) else { continue };
+            let end = Duration::from_millis(rule.duration_ms.unwrap_or(0));
+            let added = self.add_rule(step.kind, FaultRule { duration_ms: None, ..rule.clone() }).await;
+            ends.extend(added.ok().map(|id| (end, id)));
+        }
+        Opening { trigger: trigger.ok().map(|trigger| trigger.id), ends }
+    }
+
+    /// Starts the time if the trigger has fired, or if the command has removed it. Returns true if the time runs.
+    async fn notice_first_request(&mut self, trigger: Option<u64>) -> bool {
+        if !self.cluster.rules().await.iter().any(|rule| Some(rule.id) == trigger && rule.hits == 0) {
+            self.began.get_or_insert_with(Instant::now);
+        }
+        self.began.is_some()
+    }
+
+    async fn play(&mut self, schedule: &Schedule, opening: Opening) {
+        let Opening { trigger, mut ends } = opening;
+        while !self.notice_first_request(trigger).await {
+            tokio::time::sleep(FIRST_REQUEST_POLL).await;
+        }
+        let _ = self.cluster.remove_rules(trigger.as_slice()).await;
+        ends.sort();
+        let (mut ends, mut time) = (ends.into_iter().peekable(), Duration::ZERO);
+        for number in 0.. {
+            let steps = schedule.round(number);
+            for (index, step) in steps.iter().enumerate().filter(|(_, step)| opening_rule(step).is_none()) {
+                while let Some((end, id)) = ends.next_if(|(end, _)| *end <= step.at) {
+                    advance(&mut time, end).await;
+                    self.remove_rules(|rule| rule.id == id).await;
+                }
+                advance(&mut time, step.at).await;
+                if number > 0 && index == 0 {
+                    self.remove_rules(|rule| rule.state != RuleState::Active).await;
+                    self.send(ChaosEvent::Round(steps.clone())).await;
+                }
+                if let Err(reason) = self.perform(step).await {
+                    self.send(ChaosEvent::Skipped(step.clone(), reason)).await;
+                }
+            }
+        }
+    }
+
+    async fn perform(&mut self, step: &Step) -> Result<(), String> {
+        let hits = match &step.action {
+            StepAction::Rule(rule) => return self.add_rule(step.kind, rule.clone()).await.map(drop),
+            StepAction::Fault(fault, duration) => self.inject(fault, *duration).await.map(|()| 1)?,
+            StepAction::Rebalance => {
+                let groups = self.cluster.rebalance(None).await.map_err(|error| error.to_string())?;
+                groups.iter().filter(|group| group.members > 0).count() as u64
+            }
+        };
+        *self.hits.entry(step.kind).or_default() += hits;
+        Ok(())
+    }
+
+    /// Injects the fault of a node, unless a node has not recovered from an earlier one or from one of the command.
+    async fn inject(&self, fault: &Fault, duration: Duration) -> Result<(), String> {
+        let nodes = self.cluster.status().await.nodes;
+        let is_out = |node: &&NodeView| {
+            node.state != "running" || node.fenced == Some(true) || !node.cut_off.is_empty()
+        };
+        if let Some(node) = nodes.iter().find(is_out) {
+            return Err(format!("node {} is out of service", node.id));
+        }
+        let reports = self.cluster.inject(fault, Some(duration)).await.map_err(|error| error.to_string())?;
+        reports.into_iter().find_map(|report| report.error).map_or(Ok(()), Err)
+    }
+
+    async fn add_rule(&mut self, kind: ChaosKind, rule: FaultRule) -> Result<u64, String> {
+        let added = self.cluster.add_rule(rule).await.map_err(|error| error.to_string())?;
+        self.rules.insert(added.id, kind);
+        Ok(added.id)
+    }
+
+    /// Removes some of the schedule's own rules and counts their hits.
+    async fn remove_rules(&mut self, is_selected: impl Fn(&RuleStatus) -> bool) {
+        for rule in self.cluster.rules().await.iter().filter(|rule| is_selected(rule)) {
+            let Some(kind) = self.rules.remove(&rule.id) else { continue };
+            *self.hits.entry(kind).or_default() += rule.hits;
+            // This fails only if the command has just removed it.
+            let _ = self.cluster.remove_rules(&[rule.id]).await;
+        }
+    }
+
+    async fn send(&self, event: ChaosEvent) {
+        // Sending fails only if the schedule is being stopped.
+        let _ = self.events.send(event).await;
+    }
+}
+
+/// Returns the rule of a step that begins with the schedule.
+fn opening_rule(step: &Step) -> Option<&FaultRule> {
+    match &step.action {
+        StepAction::Rule(rule) if step.at.is_zero() => Some(rule),
+        _ => None,
+    }
+}
+
+/// Waits from one time of the schedule until a later one.
+async fn advance(time: &mut Duration, to: Duration) {
+    let pause = to.saturating_sub(std::mem::replace(time, to));
+    if !pause.is_zero() {
+        tokio::time::sleep(pause).await;
+    }
+}

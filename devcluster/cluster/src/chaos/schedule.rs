@@ -1,0 +1,412 @@
+//! Schedule of faults for a seed. Pure functions.
+//!
+//! A schedule is an endless series of rounds. Each round has two episodes:
+//!
+//! ```text
+//!  |-- outage of Produce --|-- lost acknowledgements, faults of one node at a time --|-- calm --|
+//! ```
+//!
+//! The first outage begins with the first record, so that even a short test meets it and the lost acknowledgement that
+//! waits behind it. The calm lets retries end before the next outage. Otherwise a record that was written could be
+//! reported as failed, and no application could send it again without a duplicate. Rebalances, delays and other errors
+//! are spread over the whole round.
+//!
+//! No fault drops data from a disk, because a topic may have a single replica.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use kr_node::{Api, ErrorName, FaultAction, FaultRule, Selector, Source};
+use kr_text::duration::show_duration;
+use kr_wire::api::ApiKey;
+use kr_wire::error_code::ErrorCode;
+use rand_chacha::ChaCha8Rng;
+use rand_chacha::rand_core::{Rng, SeedableRng};
+
+use crate::faults::fault::Fault;
+use crate::status::Action;
+use crate::targets::Target;
+
+/// All times of a schedule are multiples of this, in milliseconds.
+const TICK_MS: u64 = 100;
+const ROUND_MS: u64 = 30_000;
+/// Start of the second episode.
+const SECOND_EPISODE_MS: RangeInclusive<u64> = 16_000..=18_000;
+/// Length of the first outage of a round. It outlasts a delivery timeout of five seconds.
+const LONG_OUTAGE_MS: RangeInclusive<u64> = 5_600..=6_500;
+const SHORT_OUTAGE_MS: RangeInclusive<u64> = 1_200..=3_500;
+const CALM_MS: u64 = 2_000;
+/// Length of the fault of a node. It outlasts the broker session of the profile `fast`.
+const NODE_FAULT_MS: RangeInclusive<u64> = 1_200..=2_500;
+/// Pause between two faults of nodes, in which replicas catch up.
+const NODE_RECOVERY_MS: RangeInclusive<u64> = 1_500..=2_500;
+
+kr_text::named_enum! {
+    /// Kind of the faults in a schedule.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum ChaosKind {
+        /// All writes fail with a retriable error for some seconds.
+        Outage = "outage",
+        /// A write fails with an error that clients do not retry.
+        Reject = "reject",
+        /// A write or a commit takes effect, but the client does not learn that.
+        LostAck = "lost-ack",
+        /// A few requests get a retriable error or lose their connection.
+        Error = "error",
+        /// Responses are late or throttled.
+        Delay = "delay",
+        /// All groups rebalance.
+        Rebalance = "rebalance",
+        /// One node is killed, stopped, paused, cut off or slow.
+        Node = "node",
+    }
+
+    /// Returns the name of the kind, as in the option `--faults`.
+    pub fn name;
+}
+
+impl ChaosKind {
+    /// Returns true if a schedule has this kind unless the user selects others. An application may correctly give up
+    /// after a rejected write, as Kafka Streams does.
+    pub fn is_default(self) -> bool {
+        self != Self::Reject
+    }
+}
+
+/// Input that determines a schedule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Schedule {
+    /// Seed of the random numbers.
+    pub seed: u64,
+    /// Kinds of faults to keep. The times of a kind do not depend on the others.
+    pub kinds: Vec<ChaosKind>,
+    /// Ids of the brokers, at least one.
+    pub brokers: Vec<i32>,
+    /// Number of nodes, including those that are only controllers.
+    pub nodes: usize,
+}
+
+/// Fault of a schedule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// Time since the start of the schedule.
+    pub at: Duration,
+    /// Kind of the fault.
+    pub kind: ChaosKind,
+    pub(super) action: StepAction,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum StepAction {
+    /// A rule with a duration.
+    Rule(FaultRule),
+    Fault(Fault, Duration),
+    Rebalance,
+}
+
+/// Writes the time, the kind, and the arguments of `kr dev` that inject the same fault.
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:5.1}s  {:9}  ", self.at.as_secs_f64(), self.kind.name())?;
+        match &self.action {
+            StepAction::Rule(rule) => write!(f, "fault add {rule}"),
+            StepAction::Fault(fault, duration) => write!(f, "{fault} --for {}", show_duration(*duration)),
+            StepAction::Rebalance => f.write_str("rebalance --all"),
+        }
+    }
+}
+
+impl Schedule {
+    /// Returns a seed that is short enough to type.
+    pub fn random_seed() -> u64 {
+        rand::random::<u64>() % 1_000_000_000
+    }
+
+    /// Returns the steps of a round in their order. Rounds count from 0.
+    pub fn round(&self, number: u64) -> Vec<Step> {
+        let mut rng = ChaCha8Rng::seed_from_u64(self.seed);
+        rng.set_stream(number);
+        let mut round = Round { schedule: self, rng, start_ms: number * ROUND_MS, steps: Vec::new() };
+        let second = round.time(SECOND_EPISODE_MS);
+        let mut actions = round.node_faults();
+        round.episode(0..=second, LONG_OUTAGE_MS, &mut actions);
+        round.episode(second..=ROUND_MS, SHORT_OUTAGE_MS, &mut actions);
+        round.spread(ChaosKind::Error, errors());
+        let delays = round.delays();
+        round.spread(ChaosKind::Delay, delays);
+        // Short tests end within the first round, so they get more rebalances.
+        round.rebalances(if number == 0 { 2_000..=4_000 } else { 4_000..=10_000 });
+        let mut steps = round.steps;
+        steps.retain(|step| self.kinds.contains(&step.kind));
+        // The earlier of two rules decides, so an outage must be added before the faults that wait behind it.
+        steps.sort_by_key(|step| (step.at, step.kind));
+        steps
+    }
+}
+
+/// Kind of fault of a node, before its target is chosen.
+#[derive(Clone, Copy)]
+enum NodeFault {
+    Process(Action),
+    Partition,
+    Slow,
+}
+
+/// Round under construction. Times are milliseconds since its start.
+struct Round<'a> {
+    schedule: &'a Schedule,
+    rng: ChaCha8Rng,
+    start_ms: u64,
+    steps: Vec<Step>,
+}
+
+impl Round<'_> {
+    fn episode(
+        &mut self,
+        span: RangeInclusive<u64>,
+        outage: RangeInclusive<u64>,
+        faults: &mut Vec<NodeFault>,
+    ) {
+        let (start, calm) = (*span.start(), span.end() - CALM_MS);
+        let outage = self.time(outage);
+        let code = self.pick(&[ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
+        self.add_rule(start, ChaosKind::Outage, rule(&[ApiKey::Produce], error(code)), outage);
+        let reject = times(1, &[ApiKey::Produce], error(ErrorCode::UNKNOWN_SERVER_ERROR));
+        self.add_rule(start, ChaosKind::Reject, reject, calm - start);
+        for api in [ApiKey::OffsetCommit, ApiKey::EndTxn] {
+            self.add_rule(start, ChaosKind::LostAck, times(1, &[api], FaultAction::CloseAfter), calm - start);
+        }
+
+        // Each rule waits for a write until the next one begins.
+        let (mut at, mut next) = (start, start + outage);
+        while at < calm {
+            next = (next + self.time(2_000..=4_000)).min(calm);
+            let late_error =
+                self.pick(&[ErrorCode::REQUEST_TIMED_OUT, ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
+            let action = self.pick(&[FaultAction::CloseAfter, error(late_error)]);
+            self.add_rule(at, ChaosKind::LostAck, times(1, &[ApiKey::Produce], action), next - at);
+            at = next;
+        }
+
+        let mut at = start + outage + self.time(300..=1_200);
+        loop {
+            let duration = self.time(NODE_FAULT_MS);
+            if at + duration > calm {
+                return;
+            }
+            faults.rotate_left(1);
+            let fault = self.aim(faults[0]);
+            self.add(at, ChaosKind::Node, StepAction::Fault(fault, Duration::from_millis(duration)));
+            at += duration + self.time(NODE_RECOVERY_MS);
+        }
+    }
+
+    /// Returns the kinds of faults that the nodes can have, in a random order.
+    fn node_faults(&mut self) -> Vec<NodeFault> {
+        let mut faults = [Action::Kill, Action::Stop, Action::Pause].map(NodeFault::Process).to_vec();
+        if self.schedule.nodes > 1 {
+            faults.extend([NodeFault::Partition, NodeFault::Slow]);
+        }
+        self.shuffled(faults)
+    }
+
+    fn aim(&mut self, fault: NodeFault) -> Fault {
+        let broker = self.below(self.schedule.brokers.len());
+        let broker = self.schedule.brokers.get(broker).filter(|_| self.below(4) > 0);
+        let targets = vec![broker.map_or(Target::Controller, |id| Target::Node(*id))];
+        match fault {
+            NodeFault::Process(action) => Fault::Process { action, targets },
+            NodeFault::Partition => Fault::Partition { groups: vec![targets] },
+            NodeFault::Slow => {
+                Fault::Slow { targets, peers: Vec::new(), delay_ms: self.pick(&[20, 50, 100]) }
+            }
+        }
+    }
+
+    fn delays(&mut self) -> Vec<FaultRule> {
+        let mut delay = |api| times(3, &[api], FaultAction::Delay { ms: self.time(200..=800) });
+        let delays = [ApiKey::Produce, ApiKey::Fetch, ApiKey::OffsetCommit].map(&mut delay);
+        let throttle = FaultAction::Throttle { ms: self.time(200..=500) };
+        delays.into_iter().chain([times(2, &[ApiKey::Produce, ApiKey::Fetch], throttle)]).collect()
+    }
+
+    /// Gives each rule an equal part of the round, in a random order, and starts it in the first half of that part.
+    fn spread(&mut self, kind: ChaosKind, rules: Vec<FaultRule>) {
+        let part = ROUND_MS / rules.len() as u64 / TICK_MS * TICK_MS;
+        for (start, rule) in (0..).map(|index| index * part).zip(self.shuffled(rules)) {
+            let wait = self.time(0..=part / 2);
+            self.add_rule(start + wait, kind, rule, part - wait);
+        }
+    }
+
+    fn rebalances(&mut self, pause: RangeInclusive<u64>) {
+        let mut at = self.time(pause.clone()) - pause.start() / 2;
+        while at < ROUND_MS {
+            self.add(at, ChaosKind::Rebalance, StepAction::Rebalance);
+            at += self.time(pause.clone());
+        }
+    }
+
+    fn add_rule(&mut self, at: u64, kind: ChaosKind, rule: FaultRule, duration: u64) {
+        self.add(at, kind, StepAction::Rule(FaultRule { duration_ms: Some(duration), ..rule }));
+    }
+
+    fn add(&mut self, at: u64, kind: ChaosKind, action: StepAction) {
+        self.steps.push(Step { at: Duration::from_millis(self.start_ms + at), kind, action });
+    }
+
+    /// Returns a random number below a bound. The distributions of `rand` may change between its releases.
+    fn below(&mut self, bound: usize) -> usize {
+        (self.rng.next_u64() % bound.max(1) as u64) as usize
+    }
+
+    fn time(&mut self, range: RangeInclusive<u64>) -> u64 {
+        let ticks = (range.end() - range.start()) / TICK_MS;
+        range.start() + self.below(ticks as usize + 1) as u64 * TICK_MS
+    }
+
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
+
+    fn shuffled<T>(&mut self, mut items: Vec<T>) -> Vec<T> {
+        for last in (1..items.len()).rev() {
+            items.swap(last, self.below(last + 1));
+        }
+        items
+    }
+}
+
+/// Returns errors that clients retry by themselves.
+///
+/// A single Produce request gets none. A broker accepts any sequence number from a producer that it does not know, so
+/// the next request on the connection could overtake the rejected one.
+fn errors() -> Vec<FaultRule> {
+    use ApiKey::{
+        AddOffsetsToTxn, AddPartitionsToTxn, ConsumerGroupHeartbeat, EndTxn, Fetch, Heartbeat, OffsetCommit,
+        Produce, ShareGroupHeartbeat, StreamsGroupHeartbeat,
+    };
+    let heartbeats = [Heartbeat, ConsumerGroupHeartbeat, ShareGroupHeartbeat, StreamsGroupHeartbeat];
+    vec![
+        times(2, &[Produce, Fetch], FaultAction::CloseBefore),
+        times(2, &[Fetch], error(ErrorCode::NOT_LEADER_OR_FOLLOWER)),
+        times(1, &[OffsetCommit], error(ErrorCode::NOT_COORDINATOR)),
+        times(1, &heartbeats, error(ErrorCode::NOT_COORDINATOR)),
+        times(
+            2,
+            &[AddPartitionsToTxn, AddOffsetsToTxn, EndTxn],
+            error(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
+        ),
+    ]
+}
+
+fn error(code: ErrorCode) -> FaultAction {
+    FaultAction::Error(ErrorName(code))
+}
+
+/// Returns a rule for all clients. The command under test may be a script that uses `kr`.
+fn rule(apis: &[ApiKey], action: FaultAction) -> FaultRule {
+    let apis = apis.iter().copied().map(Api::from).collect();
+    FaultRule::new(Selector { apis, from: vec![Source::Client, Source::Kr], ..Selector::default() }, action)
+}
+
+pub(super) fn times(times: u64, apis: &[ApiKey], action: FaultAction) -> FaultRule {
+    FaultRule { times: Some(times), ..rule(apis, action) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn schedule(seed: u64, nodes: i32) -> Schedule {
+        Schedule {
+            seed,
+            kinds: ChaosKind::ALL.to_vec(),
+            brokers: (1..=nodes).collect(),
+            nodes: nodes as usize,
+        }
+    }
+
+    /// Returns the first three rounds for many seeds.
+    fn samples(nodes: i32) -> impl Iterator<Item = Vec<Step>> {
+        (0..200).map(move |seed| (0..3).flat_map(|round| schedule(seed, nodes).round(round)).collect())
+    }
+
+    /// Returns the start and the end of the steps of one kind, in milliseconds.
+    fn spans(steps: &[Step], kind: ChaosKind) -> Vec<(u64, u64)> {
+        let span = |step: &Step| {
+            let length = match &step.action {
+                StepAction::Rule(rule) => rule.duration_ms.expect("every rule ends"),
+                StepAction::Fault(_, duration) => duration.as_millis() as u64,
+                StepAction::Rebalance => 0,
+            };
+            (step.at.as_millis() as u64, step.at.as_millis() as u64 + length)
+        };
+        steps.iter().filter(|step| step.kind == kind).map(span).collect()
+    }
+
+    #[test]
+    fn seed_determines_the_schedule_and_kinds_only_filter_it() {
+        let all = schedule(7, 3).round(1);
+        assert_eq!(all, schedule(7, 3).round(1));
+        assert_ne!(all, schedule(8, 3).round(1));
+        let nodes: Vec<Step> = all.into_iter().filter(|step| step.kind == ChaosKind::Node).collect();
+        assert_eq!(nodes, Schedule { kinds: vec![ChaosKind::Node], ..schedule(7, 3) }.round(1));
+    }
+
+    #[test]
+    fn first_write_meets_an_outage_and_then_a_lost_acknowledgement() {
+        for steps in samples(3) {
+            assert!(steps.is_sorted_by_key(|step| step.at));
+            assert_eq!((steps[0].at, steps[0].kind), (Duration::ZERO, ChaosKind::Outage));
+            let outage_end = spans(&steps, ChaosKind::Outage)[0].1;
+            let lost_acks = spans(&steps, ChaosKind::LostAck);
+            assert_eq!(
+                lost_acks.iter().filter(|(start, end)| *start == 0 && *end >= outage_end + 2_000).count(),
+                3
+            );
+            for kind in ChaosKind::ALL {
+                assert!(spans(&steps, kind)[0].0 < 8_000, "{kind:?} comes late");
+            }
+        }
+    }
+
+    #[test]
+    fn one_node_at_a_time_has_a_short_fault_that_keeps_its_data() {
+        for (nodes, steps) in
+            [1, 3].into_iter().flat_map(|nodes| samples(nodes).map(move |steps| (nodes, steps)))
+        {
+            let faults = spans(&steps, ChaosKind::Node);
+            assert!(faults.iter().all(|(start, end)| end - start <= 2_500));
+            assert!(faults.windows(2).all(|pair| pair[0].1 + 1_500 <= pair[1].0), "{faults:?}");
+            for step in &steps {
+                let StepAction::Fault(fault, _) = &step.action else { continue };
+                let needs_peers = ["partition", "slow"].contains(&fault.verb());
+                assert!(
+                    ["kill", "stop", "pause"].contains(&fault.verb()) || needs_peers && nodes > 1,
+                    "{step}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn no_write_has_an_unknown_outcome_shortly_before_an_outage() {
+        for steps in samples(3) {
+            let uncertain = [spans(&steps, ChaosKind::LostAck), spans(&steps, ChaosKind::Node)].concat();
+            for (outage, _) in spans(&steps, ChaosKind::Outage) {
+                assert!(uncertain.iter().all(|(start, end)| *start >= outage || end + CALM_MS <= outage));
+            }
+        }
+    }
+
+    #[test]
+    fn nodes_accept_every_rule() {
+        for step in samples(3).take(20).flatten() {
+            if let StepAction::Rule(rule) = &step.action {
+                assert_eq!(rule.check(), Ok(()), "{step}");
+            }
+        }
+    }
+}
