@@ -8,6 +8,8 @@ mod cluster_file;
 mod documents;
 #[path = "dev/fault_rules.rs"]
 mod fault_rules;
+#[path = "dev/faults.rs"]
+mod faults;
 #[path = "dev/interchange.rs"]
 mod interchange;
 #[path = "dev/partial_rights.rs"]

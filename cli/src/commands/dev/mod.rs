@@ -5,8 +5,8 @@
 
 mod acls;
 mod add_user;
-mod clients;
 mod chaos;
+mod clients;
 mod cluster_file;
 mod clusters;
 mod degrade;

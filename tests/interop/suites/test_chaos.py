@@ -1,0 +1,70 @@
+"""`kr dev run --chaos` exposes applications with known bugs, and their corrected versions survive it."""
+
+import concurrent.futures
+import os
+import tempfile
+import time
+import unittest
+
+from clients import Client
+from cluster import KR
+from versions import CLIENTS
+from waiting import run
+
+CLIENT = Client("confluent-kafka", CLIENTS["confluent-kafka"][0])
+SEEDS = range(1, 21)
+BUGGY_SEEDS = SEEDS[:5]
+# Number of clusters that run side by side. They mostly wait.
+PARALLEL = 10
+# Exit code of an application whose result is wrong.
+WRONG = 3
+
+
+class ChaosSuite(unittest.TestCase):
+    def setUp(self):
+        home = self.enterContext(tempfile.TemporaryDirectory(prefix="kr-chaos-"))
+        self.env = os.environ | {"KR_DATA_DIR": f"{home}/data", "KR_CONFIG": f"{home}/config.toml"}
+
+    def outcome(self, application, version, options):
+        """Runs an application. Returns its exit code, its duration in seconds and its output."""
+        began = time.monotonic()
+        command = [KR, "dev", "run", "--topic", "orders:3", *options, "--", *CLIENT.program("chaos", application, version)]
+        ended = run(command, env=self.env, seconds=300, check=False)
+        return ended.returncode, time.monotonic() - began, (ended.stdout + ended.stderr).decode()
+
+    def check(self, application, problem, *options):
+        def chaos(version, seed):
+            return pool.submit(self.outcome, application, version, ["--chaos", "--seed", seed, *options])
+
+        with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
+            undisturbed = pool.submit(self.outcome, application, "buggy", [])
+            buggy = {seed: chaos("buggy", seed) for seed in BUGGY_SEEDS}
+            corrected = {seed: chaos("corrected", seed) for seed in SEEDS}
+        code, _, output = undisturbed.result()
+        self.assertEqual(0, code, f"the bug shows without faults\n{output}")
+        for seed, future in buggy.items():
+            code, seconds, output = future.result()
+            with self.subTest("buggy", seed=seed):
+                self.assertEqual(WRONG, code, output)
+                self.assertIn(problem, output)
+                self.assertLess(seconds, 60, output)
+        for seed, future in corrected.items():
+            code, _, output = future.result()
+            with self.subTest("corrected", seed=seed):
+                self.assertEqual(0, code, output)
+                self.assertRegex(output, r"hits in .*outage \d+, .*lost-ack \d+")
+
+    def test_producer_without_idempotence(self):
+        self.check("idempotence", "orders are stored twice")
+
+    def test_producer_that_ignores_delivery_errors(self):
+        self.check("delivery", "orders are missing")
+
+    def test_producer_that_ignores_rejected_writes_on_a_single_node(self):
+        self.check("patient_delivery", "orders are missing", "--faults", "all", "--nodes", 1)
+
+    def test_consumer_that_commits_before_it_processes(self):
+        self.check("commits", "orders were never processed")
+
+    def test_early_commits_with_the_consumer_protocol(self):
+        self.check("consumer_protocol_commits", "orders were never processed")
