@@ -9,8 +9,9 @@ use kr_text::escape::is_unsafe;
 use serde::Serialize;
 use uuid::Uuid;
 
+use super::time;
 use super::types::{Binary, Branch, DURATION_PARTS, Record, Temporal, Type, TypeId, Types, Wrapping};
-use super::{decimal, time};
+use crate::decimal;
 use crate::error::DataError;
 use crate::format::JsonStyle;
 use crate::limits::{MAX_DEPTH, MAX_JSON_BYTES};
@@ -104,11 +105,9 @@ fn read_long(rest: &mut &[u8]) -> Result<i64, DataError> {
     Err(truncated())
 }
 
-fn read_int(rest: &mut &[u8]) -> Result<i64, DataError> {
+fn read_int(rest: &mut &[u8]) -> Result<i32, DataError> {
     let number = read_long(rest)?;
-    i32::try_from(number)
-        .map(i64::from)
-        .map_err(|_| DataError::new(format!("{number} is too large for an int")))
+    i32::try_from(number).map_err(|_| DataError::new(format!("{number} is too large for an int")))
 }
 
 fn read_fixed<'a>(rest: &mut &'a [u8], length: usize) -> Result<&'a [u8], DataError> {
@@ -155,7 +154,7 @@ impl Decoder<'_> {
                 [1] => b"true",
                 [byte] => return Err(DataError::new(format!("the byte {byte} is not a boolean"))),
             }),
-            Type::Int(temporal) => read_int(rest).map(|number| self.integer(number, *temporal))?,
+            Type::Int(temporal) => read_int(rest).map(|number| self.integer(number.into(), *temporal))?,
             Type::Long(temporal) => read_long(rest).map(|number| self.integer(number, *temporal))?,
             Type::Float => read_array(rest).map(|bytes| self.float(f32::from_le_bytes(bytes)))?,
             Type::Double => read_array(rest).map(|bytes| self.float(f64::from_le_bytes(bytes)))?,
@@ -227,9 +226,9 @@ impl Decoder<'_> {
 
     fn check_limits(&self, depth: usize) -> Result<(), DataError> {
         if depth >= MAX_DEPTH {
-            Err(DataError::new(format!("the value has more than {MAX_DEPTH} levels of nesting")))
+            Err(DataError::too_deep())
         } else if self.out.len() > self.out_limit {
-            Err(DataError::new(format!("the value is larger than {} MiB as JSON", MAX_JSON_BYTES >> 20)))
+            Err(DataError::too_large())
         } else {
             Ok(())
         }
@@ -259,7 +258,11 @@ impl Decoder<'_> {
         self.check_limits(depth)?;
         self.out.push(open);
         let mut index = 0;
-        while let count @ (..0 | 1..) = read_long(&mut self.rest)? {
+        loop {
+            let count = read_long(&mut self.rest)?;
+            if count == 0 {
+                break;
+            }
             if count < 0 {
                 read_long(&mut self.rest)?;
             }

@@ -6,12 +6,12 @@ use base64::alphabet;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use uuid::Uuid;
 
-use super::decimal::Decimal;
 use super::input::{Json, JsonKind};
 use super::time::{self, TimeError};
 use super::types::{Binary, Branch, DURATION_PARTS, Fixed, Record, Temporal, Type, TypeId, Types, Wrapping};
 use super::union::rank;
-use crate::error::DataError;
+use crate::decimal;
+use crate::error::{DataError, shortened};
 use crate::format::JsonStyle;
 use crate::limits::{MAX_DEPTH, MAX_JSON_BYTES};
 
@@ -24,8 +24,8 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 /// Work for each value in addition to its length, see [`Encoder::work_left`].
 const WORK_PER_VALUE: usize = 64;
 
-/// Number of names that an error lists.
-const LISTED_NAMES: usize = 20;
+/// Work for each attempt that fails.
+const WORK_PER_ERROR: usize = 1024;
 
 /// Appends the data of one JSON value.
 pub(super) fn encode(
@@ -72,11 +72,6 @@ fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-fn listed<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
-    let more = if names.len() > LISTED_NAMES { ", ..." } else { "" };
-    names.take(LISTED_NAMES).collect::<Vec<_>>().join(", ") + more
-}
-
 /// Returns an integer, which may be written as `1.0` or `1e3`, or as a date or time.
 fn integer<N: TryFrom<i128>>(
     json: Json<'_>,
@@ -94,7 +89,7 @@ fn integer<N: TryFrom<i128>>(
         }
         _ => {
             let text = json.expect(JsonKind::Number, wanted)?;
-            let exact = || Decimal::parse(text)?.unscaled(0, usize::MAX).ok()?.try_into().ok();
+            let exact = || decimal::parse_as(text, usize::MAX, 0).ok()?.try_into().ok();
             text.parse().ok().or_else(exact).ok_or_else(|| json.mismatch(wanted))?
         }
     };
@@ -106,11 +101,6 @@ fn float<F: Copy + Into<f64> + std::str::FromStr>(json: Json<'_>, wanted: &str) 
     let text = if special { json.0.trim_matches('"') } else { json.expect(JsonKind::Number, wanted)? };
     let number = text.parse().ok().filter(|number: &F| special || f64::is_finite((*number).into()));
     number.ok_or_else(|| DataError::new(format!("{json} is out of range for {wanted}")))
-}
-
-/// Returns a decimal, which may be in quotes for the sake of programs that round JSON numbers.
-fn decimal(json: Json<'_>) -> Result<Decimal, DataError> {
-    Decimal::parse(json.0.trim_matches('"')).ok_or_else(|| json.mismatch("a decimal such as 12.50"))
 }
 
 fn uuid(json: Json<'_>) -> Result<Uuid, DataError> {
@@ -154,7 +144,7 @@ impl Encoder<'_> {
         self.spend(json.0.len())?;
         match &self.types[id] {
             Type::Array(_) | Type::Map(_) | Type::Record(_) if depth >= MAX_DEPTH => {
-                Err(DataError::new(format!("the value has more than {MAX_DEPTH} levels of nesting")))
+                Err(DataError::too_deep())
             }
             Type::Array(items) => self.array(*items, json, depth + 1),
             Type::Map(values) => self.map(*values, json, depth + 1),
@@ -183,9 +173,8 @@ impl Encoder<'_> {
             }
             Type::Enum(named) => {
                 let position = json.string("").ok().and_then(|symbol| named.positions.get(&*symbol));
-                let symbols = || listed(named.symbols.iter().map(String::as_str));
                 write_count(
-                    *position.ok_or_else(|| json.mismatch(format!("one of {}", symbols())))?,
+                    *position.ok_or_else(|| DataError::expected_one_of(&named.symbols, json.0))?,
                     self.out,
                 );
             }
@@ -200,10 +189,8 @@ impl Encoder<'_> {
     }
 
     fn binary(&self, json: Json<'_>, logical: Binary) -> Result<Vec<u8>, DataError> {
-        let unscaled = |number: &Decimal, scale, precision| match number.unscaled(scale, precision) {
-            Ok(unscaled) => Ok(unscaled.to_signed_bytes_be()),
-            Err(fault) => Err(DataError::new(format!("{json} {fault}"))),
-        };
+        // A decimal may be in quotes, for the sake of programs that round JSON numbers.
+        let number = json.0.trim_matches('"');
         match logical {
             _ if self.is_literal(json) => {
                 let bytes: Result<_, _> = json.string("")?.chars().map(u8::try_from).collect();
@@ -213,13 +200,13 @@ impl Encoder<'_> {
                 let text = json.string("bytes in a string")?;
                 BASE64.decode(&*text).map_err(|_| json.mismatch("bytes in base64"))
             }
-            Binary::Decimal { precision, scale } => unscaled(&decimal(json)?, scale, precision),
+            Binary::Decimal { precision, scale } => {
+                Ok(decimal::parse_as(number, precision, scale)?.to_signed_bytes_be())
+            }
             Binary::BigDecimal => {
-                let (number, mut bytes) = (decimal(json)?, Vec::new());
-                let scale =
-                    i32::try_from(number.scale).map_err(|_| json.mismatch("a smaller exponent"))?.into();
-                write_bytes(&unscaled(&number, scale, usize::MAX)?, &mut bytes);
-                write_long(scale, &mut bytes);
+                let ((unscaled, scale), mut bytes) = (decimal::parse(number)?, Vec::new());
+                write_bytes(&unscaled.to_signed_bytes_be(), &mut bytes);
+                write_long(scale.into(), &mut bytes);
                 Ok(bytes)
             }
             Binary::Uuid => Ok(uuid(json)?.as_bytes().to_vec()),
@@ -271,16 +258,16 @@ impl Encoder<'_> {
     fn record(&mut self, record: &Record, json: Json<'_>, depth: usize) -> Result<(), DataError> {
         let mut values = vec![None; record.fields.len()];
         for (key, value) in json.members()? {
-            let reason = match record.positions.get(&*key) {
+            let error = match record.positions.get(&*key) {
                 Some(position) if values[*position].replace(value).is_none() => continue,
                 None if self.spelling == Spelling::Default => continue,
-                Some(_) => "it is set twice".to_owned(),
+                Some(_) => DataError::new("it is set twice"),
                 None => {
-                    let fields = listed(record.fields.iter().map(|field| field.name.as_str()));
-                    format!("{} has no such field; its fields are {fields}", record.name.full)
+                    let names: Vec<String> = record.fields.iter().map(|field| field.name.clone()).collect();
+                    DataError::unknown_field(&record.name.full, &key, &names)
                 }
             };
-            return Err(DataError::new(reason).in_field(&key));
+            return Err(error.in_field(&key));
         }
         for (field, value) in record.fields.iter().zip(values) {
             match (value, &field.default) {
@@ -355,7 +342,7 @@ impl Encoder<'_> {
         let (mut candidates, mut errors) = (self.candidates(branches, json).into_iter(), Vec::new());
         while let Some(candidate) = candidates.next() {
             if let Err(error) = self.branch(branches, candidate, depth) {
-                self.spend(0)?;
+                self.spend(WORK_PER_ERROR)?;
                 errors.push((candidate, error));
                 continue;
             }
@@ -372,7 +359,9 @@ impl Encoder<'_> {
             return Ok(());
         }
         let wrapped = errors.iter().position(|((_, part), _)| !is_plain(*part));
-        let labels = listed((0..branches.len()).map(|position| member(position).label()));
+        let labels = shortened(
+            &Vec::from_iter((0..branches.len()).map(|position| member(position).label())).join(", "),
+        );
         Err(match (wrapped, errors.len()) {
             (_, 0) => json.mismatch(format!("one of the types {labels}")),
             (Some(index), _) => errors.swap_remove(index).1,

@@ -7,10 +7,7 @@ use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::error::DataError;
-
-/// Number of characters of a value that an error quotes.
-const QUOTED_CHARS: usize = 40;
+use crate::error::{DataError, shortened};
 
 /// Kind of a JSON value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,11 +101,10 @@ impl<'a> Json<'a> {
 
 impl fmt::Display for Json<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.kind(), self.0.char_indices().nth(QUOTED_CHARS)) {
-            (JsonKind::Array, _) => f.write_str("an array"),
-            (JsonKind::Object, _) => f.write_str("an object"),
-            (_, Some((end, _))) => write!(f, "{}...", &self.0[..end]),
-            (_, None) => f.write_str(self.0),
+        match self.kind() {
+            JsonKind::Array => f.write_str("an array"),
+            JsonKind::Object => f.write_str("an object"),
+            _ => f.write_str(&shortened(self.0)),
         }
     }
 }

@@ -7,7 +7,6 @@
 //! Data is always read with the schema that wrote it, so there is no resolution between two schemas.
 
 mod compatibility;
-mod decimal;
 mod decode;
 mod document;
 mod encode;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Once;
+use std::thread;
 
 use apache_avro::schema::{self as avro, InnerDecimalSchema, Schema, UuidSchema};
 use apache_avro::{AvroResult, validator};
@@ -14,8 +15,17 @@ use super::types::{
 use super::union;
 use crate::error::SchemaError;
 
+/// Stack for the parser of apache-avro. In a debug build, the deepest schemas need more than an ordinary thread has.
+const PARSER_STACK_BYTES: usize = 16 << 20;
+
 /// Parses the JSON of [`Form::Complete`](super::document::Form::Complete).
 pub(super) fn parse(json: Value) -> Result<Types, SchemaError> {
+    let parser = thread::Builder::new().stack_size(PARSER_STACK_BYTES).spawn(|| parse_here(json));
+    let parser = parser.map_err(|error| SchemaError::Invalid(format!("cannot start the parser: {error}")))?;
+    parser.join().unwrap_or_else(|_| Err(SchemaError::Invalid("the parser has failed".to_owned())))
+}
+
+fn parse_here(json: Value) -> Result<Types, SchemaError> {
     accept_all_names();
     let schema = Schema::parse(json).map_err(|error| SchemaError::Invalid(error.to_string()))?;
     let mut builder = TypesBuilder::default();
@@ -143,7 +153,7 @@ impl TypesBuilder {
             Schema::Decimal(decimal) => {
                 let precision = decimal.precision.get();
                 let logical = i32::try_from(decimal.scale)
-                    .map_or(Binary::Plain, |scale| Binary::Decimal { precision, scale: scale.into() });
+                    .map_or(Binary::Plain, |scale| Binary::Decimal { precision, scale });
                 match &decimal.inner {
                     InnerDecimalSchema::Bytes => Type::Bytes(logical),
                     InnerDecimalSchema::Fixed(inner) => fixed(inner, logical),

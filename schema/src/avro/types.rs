@@ -108,7 +108,7 @@ pub(super) enum Binary {
     Plain,
     Decimal {
         precision: usize,
-        scale: i64,
+        scale: i32,
     },
     /// Decimal whose scale is part of each value.
     BigDecimal,
