@@ -12,14 +12,20 @@
 
 pub mod api;
 mod cache;
+mod check;
 mod error;
 pub mod files;
 mod login;
+mod registration;
 mod registry;
 mod subjects;
+#[cfg(test)]
+mod tests;
 mod transport;
 
 pub use api::{SchemaSource, SubjectVersion, Version, VersionName};
+pub use check::SubjectCheck;
 pub use error::{Error, ErrorKind};
+pub use registration::{GivenReferences, Registration, SchemaPart};
 pub use registry::Registry;
 pub use subjects::{Deleted, Verdict};

@@ -1,0 +1,68 @@
+//! Checks a new schema against the versions of a subject.
+//!
+//! The comparison runs here, because it names fields and readers in the same way for every kind of server. The server is
+//! asked as well and has the last word, because its settings can change the rules.
+
+use kr_schema::{Conflict, Level, Schema};
+
+use crate::api::{SchemaSource, Version};
+use crate::error::Error;
+use crate::registry::Registry;
+use crate::subjects::{Deleted, Verdict};
+
+/// Result of a check.
+#[derive(Clone, Debug)]
+pub struct SubjectCheck {
+    /// Level that was checked.
+    pub level: Level,
+    /// Versions that the level selects; none if the subject does not exist.
+    pub versions: Vec<i32>,
+    /// Conflicts with these versions.
+    pub conflicts: Vec<Conflict>,
+    /// Verdict of the server, if it could be asked.
+    pub verdict: Option<Verdict>,
+}
+
+impl SubjectCheck {
+    /// Returns true if the schema could become the next version.
+    pub fn is_compatible(&self) -> bool {
+        self.verdict.as_ref().map_or(self.conflicts.is_empty(), |verdict| verdict.is_compatible)
+    }
+}
+
+impl Registry {
+    /// Checks a schema at a level, or at that of the subject. The server is asked only for the level of the subject, and
+    /// only with a `source`, which a schema with unregistered imports does not have.
+    pub async fn check(
+        &self,
+        subject: &str,
+        (schema, source): (&Schema, Option<&SchemaSource>),
+        level: Option<Level>,
+    ) -> Result<SubjectCheck, Error> {
+        let mut versions = self.versions(subject, Deleted::Hidden).await?;
+        let source = source.filter(|_| level.is_none() && !versions.is_empty());
+        let level = match level {
+            Some(level) => level,
+            None => self.level(subject).await?,
+        };
+        if !level.is_transitive() {
+            versions.drain(..versions.len().saturating_sub(1));
+        }
+        let mut earlier = Vec::new();
+        for number in versions.iter().copied().filter(|_| level != Level::None) {
+            let version = self.version(subject, Version::Number(number)).await?;
+            earlier.push((number, self.parse(&version.source).await?));
+        }
+        let earlier: Vec<(i32, &Schema)> =
+            earlier.iter().map(|(number, schema)| (*number, &**schema)).collect();
+        let verdict = match source {
+            Some(source) => match self.verdict(subject, source).await {
+                Err(error) if error.is_unavailable() => return Err(error),
+                // Old servers lack the call, and some users may not make it.
+                outcome => outcome.ok(),
+            },
+            None => None,
+        };
+        Ok(SubjectCheck { level, conflicts: level.check(schema, &earlier), versions, verdict })
+    }
+}

@@ -1,0 +1,180 @@
+//! The client against scripted servers that are slow, broken or demand a login.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::sync::{Arc, Mutex};
+
+use kr_client::Options;
+use kr_client::safety::Guard;
+use kr_schema::SchemaId;
+use serde_json::json;
+
+use crate::{Deleted, ErrorKind, Registry};
+
+/// Server on a free port. Its thread ends with the tests.
+struct Scripted {
+    url: String,
+    /// Method and path of each request, with its `Authorization` header.
+    requests: Arc<Mutex<Vec<String>>>,
+}
+
+impl Scripted {
+    /// Starts a server that answers with a status and a body, or never for the status 0.
+    fn start(answer: impl Fn(&str) -> (u16, String) + Send + 'static) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server =
+            Self { url: format!("http://{}", listener.local_addr().unwrap()), requests: Arc::default() };
+        let requests = Arc::clone(&server.requests);
+        std::thread::spawn(move || {
+            let mut open = Vec::new();
+            for mut stream in listener.incoming().flatten() {
+                let lines =
+                    BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+                let part = |line: String| {
+                    line.strip_suffix(" HTTP/1.1").or(line.strip_prefix("authorization:")).map(str::to_owned)
+                };
+                let request: String = lines.filter_map(part).collect();
+                let (status, body) = answer(&request);
+                requests.lock().unwrap().push(request);
+                if status != 0 {
+                    _ = write!(stream, "HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+                }
+                open.push(stream);
+            }
+        });
+        server
+    }
+
+    fn always(status: u16, body: &'static str) -> Self {
+        Self::start(move |_| (status, body.to_owned()))
+    }
+
+    fn requests(&self) -> Vec<String> {
+        self.requests.lock().unwrap().clone()
+    }
+}
+
+fn options(urls: &str, properties: &str) -> Options {
+    let mut options = Options::default();
+    for (key, value) in
+        properties.split(' ').filter_map(|pair| pair.split_once('=')).chain([("schema.registry.url", urls)])
+    {
+        options.set_property(key, value).unwrap();
+    }
+    options
+}
+
+fn client(urls: &str, properties: &str) -> Registry {
+    Registry::new(&options(urls, properties)).unwrap().unwrap()
+}
+
+/// Returns the body for a record that has a field of each referenced type.
+fn record(name: &str, referenced: &[&str]) -> (u16, String) {
+    let fields: Vec<_> = referenced.iter().map(|to| json!({ "name": to, "type": to })).collect();
+    let references: Vec<_> = referenced
+        .iter()
+        .map(|to| json!({ "name": to, "subject": format!("s/{to}"), "version": 1 }))
+        .collect();
+    let schema = json!({ "type": "record", "name": name, "fields": fields }).to_string();
+    (200, json!({ "schema": schema, "references": references }).to_string())
+}
+
+#[tokio::test]
+async fn each_schema_and_each_unknown_id_is_requested_once() {
+    let server = Scripted::start(|request| match request.strip_prefix("GET /base").unwrap() {
+        "/schemas/ids/1" | "/schemas/ids/2" => record("Top", &["A", "B"]),
+        "/subjects/s%2FA/versions/1?deleted=true" => record("A", &["C"]),
+        "/subjects/s%2FB/versions/1?deleted=true" => record("B", &["C"]),
+        "/subjects/s%2FC/versions/1?deleted=true" => record("C", &["A"]),
+        _ => (404, r#"{"error_code":40403,"message":"Schema not found"}"#.to_owned()),
+    });
+    let registry = client(&format!("{}/base/", server.url), "");
+    for id in [1, 2, 3, 1, 2, 3] {
+        let (one, other) =
+            tokio::join!(registry.schema(SchemaId::Number(id)), registry.schema(SchemaId::Number(id)));
+        assert_eq!((one.is_ok(), other.is_err_and(|error| error.is_not_found())), (id != 3, id == 3));
+    }
+    let requests: Vec<String> =
+        server.requests().iter().map(|request| request.replace("/versions/1?deleted=true", "")).collect();
+    let names: Vec<&str> = requests.iter().filter_map(|request| request.rsplit('/').next()).collect();
+    assert_eq!(names, ["1", "s%2FA", "s%2FC", "s%2FB", "2", "3"]);
+}
+
+#[tokio::test]
+async fn endless_chain_of_references_is_refused() {
+    let count = std::sync::atomic::AtomicUsize::new(0);
+    let server = Scripted::start(move |_| {
+        record("T", &[&format!("T{}", count.fetch_add(1, std::sync::atomic::Ordering::Relaxed))])
+    });
+    let error = client(&server.url, "").schema(SchemaId::Number(1)).await.unwrap_err();
+    assert!(error.to_string().starts_with("the schema refers to more than 256 others"), "{error}");
+}
+
+#[tokio::test]
+async fn next_url_is_used_and_kept_when_one_hangs_or_fails() {
+    let servers = [Scripted::always(0, ""), Scripted::always(503, "<html>"), Scripted::always(200, "[]")];
+    let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
+    let registry = client(&urls.join(","), "request.timeout.ms=300");
+    for _ in 0..2 {
+        assert_eq!(registry.subjects(Deleted::Hidden).await, Ok(Vec::new()));
+    }
+    assert!(servers[0].requests().len() <= 1 && servers[1].requests().len() <= 1);
+}
+
+#[tokio::test]
+async fn after_a_timeout_other_ids_fail_without_a_request() {
+    let server = Scripted::always(0, "");
+    let registry = client(&server.url, "default.api.timeout.ms=200");
+    let error = registry.schema(SchemaId::Number(1)).await.unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        format!("cannot get schema 1: the schema registry {} did not respond within 200ms", server.url)
+    );
+    assert_eq!(registry.cached(SchemaId::Number(2)).unwrap().unwrap_err(), error);
+}
+
+#[tokio::test]
+async fn each_kind_of_answer_has_its_kind_of_error() {
+    for (status, body, kind, requests) in [
+        (500, r#"{"error_code":50001,"message":"store"}"#, ErrorKind::Failing, 4),
+        (401, "", ErrorKind::NotAuthenticated, 1),
+        (403, r#"{"error_code":40301,"message":"denied"}"#, ErrorKind::Forbidden, 1),
+        (404, "<html>", ErrorKind::Rejected(404), 1),
+        (422, r#"{"error_code":42208,"message":"subject"}"#, ErrorKind::Rejected(42208), 1),
+        (302, "", ErrorKind::InvalidResponse, 1),
+        (200, "<html>", ErrorKind::InvalidResponse, 1),
+        (200, "{}", ErrorKind::InvalidResponse, 1),
+    ] {
+        let server = Scripted::always(status, body);
+        let error =
+            client(&server.url.replace("//", "//u:geheim@"), "").subjects(Deleted::Hidden).await.unwrap_err();
+        assert_eq!((error.kind(), server.requests().len()), (kind, requests), "{error}");
+        assert!(!format!("{error:?}").contains("geheim"), "{error:?}");
+    }
+}
+
+#[tokio::test]
+async fn login_of_the_brokers_is_sent_only_after_a_demand() {
+    let server =
+        Scripted::start(|request| (if request.contains("Basic") { 200 } else { 401 }, "[]".to_owned()));
+    let registry = client(
+        &server.url,
+        "security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN sasl.username=a sasl.password=b",
+    );
+    for _ in 0..2 {
+        registry.subjects(Deleted::Hidden).await.unwrap();
+    }
+    assert_eq!(server.requests(), ["GET /subjects", "GET /subjects Basic YTpi", "GET /subjects Basic YTpi"]);
+}
+
+#[tokio::test]
+async fn deletion_needs_consent_and_is_never_repeated() {
+    let server = Scripted::always(504, "");
+    let options =
+        Options { guard: Arc::new(Guard::strict(false)), ..options(&server.url, "bearer.auth.token=t") };
+    let registry = Registry::new(&options).unwrap().unwrap();
+    assert_eq!(registry.delete("a", None, false).await.unwrap_err().kind(), ErrorKind::Refused);
+    registry.guard().consent(kr_client::safety::Operation::SCHEMA_DELETE);
+    assert!(registry.delete("a", None, false).await.unwrap_err().may_have_been_done());
+    assert_eq!(server.requests(), ["DELETE /subjects/a Bearer t"]);
+}
