@@ -23,12 +23,13 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
-use kr_client::safety::Operation;
+use kr_client::safety::{Guard, Operation};
 use kr_client::undo::UndoData;
+use kr_registry::Registry;
 
 use crate::args::ChangeArgs;
 use crate::cluster_identity::cluster_identity;
-use crate::confirm::{Question, confirm};
+use crate::confirm::{Question, confirm_for};
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind, with_causes};
 use crate::output::{Failure, Item, Report};
@@ -258,27 +259,40 @@ async fn check_and_confirm(
     plan: &Plan<'_>,
     change: &ChangeArgs,
 ) -> Result<Option<PermittedChange>, CliError> {
-    let client = context.client().await?;
+    let is_of_registry = plan.operations.iter().any(|operation| operation.is_of_registry());
+    let registry = is_of_registry.then(|| context.required_registry()).transpose()?;
+    // A registry is changed without its brokers, unless the context wants to know the cluster.
+    let client = match is_of_registry && context.config.safety.expect_cluster_id.is_none() {
+        true => None,
+        false => Some(context.client().await?),
+    };
+    let guards =
+        || registry.iter().map(Registry::guard).chain(client.iter().map(|client| &*client.options().guard));
     if context.config.safety.read_only && !change.dry_run {
         let name = context.config.context_name().unwrap_or_default();
         let message = format!("did not {}: context \"{name}\" is read-only", plan.action);
         return Err(CliError::new(Kind::Refused, message)
             .hint("use --dry-run to see what it would do, or select another context"));
     }
-    let cluster_id = client.view().cluster_id.clone();
+    let cluster_id = client.as_ref().and_then(|client| client.view().cluster_id.clone());
     check_limits(context, plan, cluster_id.as_deref())?;
     if change.dry_run {
-        client.options().guard.begin_dry_run();
-        client.check_operations(plan.operations).await?;
+        guards().for_each(Guard::begin_dry_run);
+        if let Some(client) = &client {
+            client.check_operations(plan.operations).await?;
+        }
         return Ok(None);
     }
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
-    ask_if_required(context, plan, change, cluster_id.as_deref())?;
+    let urls = registry.as_ref().map(|registry| registry.urls().join(","));
+    ask_if_required(context, plan, change, cluster_id.as_deref(), urls.as_deref())?;
     for operation in plan.operations {
-        client.options().guard.consent(*operation);
+        guards().for_each(|guard| guard.consent(*operation));
     }
-    Ok(Some(PermittedChange { cluster_id: cluster_identity(&client, &context.environment) }))
+    Ok(Some(PermittedChange {
+        cluster_id: client.and_then(|client| cluster_identity(&client, &context.environment)),
+    }))
 }
 
 /// Returns an error if the context expects another cluster, or allows only smaller changes.
@@ -316,8 +330,10 @@ fn outcome_of<T>(report: &Report<T>) -> Outcome {
 
 /// Returns true if the cluster may have made the change although the request failed.
 fn is_unknown(error: &CliError) -> bool {
-    let cause = error.source.as_ref().and_then(|cause| cause.downcast_ref::<kr_client::Error>());
-    cause.is_some_and(kr_client::Error::may_have_been_done)
+    error.source.as_ref().is_some_and(|cause| {
+        cause.downcast_ref().is_some_and(kr_client::Error::may_have_been_done)
+            || cause.downcast_ref().is_some_and(kr_registry::Error::may_have_been_done)
+    })
 }
 
 /// Asks for confirmation if the risk or the context requires it.
@@ -326,6 +342,7 @@ fn ask_if_required(
     plan: &Plan<'_>,
     change: &ChangeArgs,
     cluster_id: Option<&str>,
+    registry: Option<&str>,
 ) -> Result<(), CliError> {
     let is_protected = context.config.safety.protects(plan.operations);
     let is_typed = is_protected || context.config.safety.type_name;
@@ -353,7 +370,7 @@ fn ask_if_required(
             Err(CliError::new(Kind::Refused, message)
                 .hint("run it at a terminal, or select a context that does not protect it"))
         }
-        _ => confirm(context, &question, change.confirm.yes && !is_protected),
+        _ => confirm_for(registry, context, &question, change.confirm.yes && !is_protected),
     }
 }
 

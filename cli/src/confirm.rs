@@ -25,18 +25,22 @@ pub struct Question<'a> {
 
 impl Question<'_> {
     /// Prints the change and its target to standard error.
-    pub fn show(&self, context: &mut Context) {
-        let target = match context.config.context_name() {
-            Some(name) => format!("in context \"{name}\""),
-            None => format!("at {}", context.config.bootstrap.value.join(",")),
+    fn show(&self, registry: Option<&str>, context: &mut Context) {
+        let target = match (context.config.context_name(), registry) {
+            (Some(name), _) => format!("in context \"{name}\""),
+            (None, Some(_)) => "without a context".to_owned(),
+            (None, None) => format!("at {}", context.config.bootstrap.value.join(",")),
         };
-        let cluster_id = self.cluster_id.unwrap_or("unknown");
+        let server = match registry {
+            Some(urls) => format!("schema registry {urls}"),
+            None => format!("cluster {}", self.cluster_id.unwrap_or("unknown")),
+        };
         let mut target = escape(&target).into_owned();
         if let Some(color) = context.config.color.filter(|_| context.is_coloured()) {
             target = color.paint(&target);
         }
-        let (action, cluster_id) = (escape(self.action), escape(cluster_id));
-        context.io.print_stderr(&format!("about to {action} {target} (cluster {cluster_id}):"));
+        let (action, server) = (escape(self.action), escape(&server));
+        context.io.print_stderr(&format!("about to {action} {target} ({server}):"));
         for effect in self.effects {
             context.warn(&format!("  {effect}"));
         }
@@ -45,6 +49,16 @@ impl Question<'_> {
 
 /// Asks for confirmation unless `yes` is true. Returns an error if the user declines.
 pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Result<(), CliError> {
+    confirm_for(None, context, question, yes)
+}
+
+/// Like [`confirm`]. With the URLs of a schema registry, it names these instead of the cluster.
+pub fn confirm_for(
+    registry: Option<&str>,
+    context: &mut Context,
+    question: &Question<'_>,
+    yes: bool,
+) -> Result<(), CliError> {
     if yes {
         return Ok(());
     }
@@ -52,7 +66,7 @@ pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Res
     if !context.io.is_interactive() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
     }
-    question.show(context);
+    question.show(registry, context);
     let asked = Instant::now();
     let agreed = match question.type_to_agree {
         Some(name) => context.io.ask.confirm_name(name),

@@ -33,6 +33,7 @@ pub mod quorum;
 pub mod quota;
 pub mod reassign;
 mod record_schemas;
+pub mod schema;
 pub mod throttle;
 pub mod token;
 pub mod topic;
@@ -93,6 +94,9 @@ pub enum Command {
     Consume(consume::ConsumeArgs),
     /// Print the last records of topics and keep following
     Tail(consume::ConsumeArgs),
+    /// List, check, register and delete the schemas of a schema registry
+    #[command(subcommand, alias = "schemas")]
+    Schema(schema::SchemaCommand),
     /// Show the partition that a record key belongs to
     #[command(subcommand)]
     Key(key::KeyCommand),
@@ -273,6 +277,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
         Command::Decode(args) => Box::pin(decode::run(args, context)).await,
+        Command::Schema(command) => Box::pin(schema::run(command, context)).await,
         Command::Key(command) => Box::pin(key::run(command, context)).await,
         Command::Context(command) => Box::pin(self::context::run(command, context)).await,
         Command::Dev(command) => Box::pin(dev::run(command, context)).await,

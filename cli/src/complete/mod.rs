@@ -15,6 +15,7 @@ use std::ffi::{OsStr, OsString};
 use std::sync::Arc;
 
 use clap::{ArgMatches, Command, FromArgMatches, ValueEnum};
+use clap_complete::engine::{PathCompleter, ValueCompleter as _};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCompleter, CompletionCandidate};
 
@@ -218,6 +219,8 @@ fn kind_of(noun: &str, id: &str, value: &str) -> Option<Kind> {
         (_, _, "TOPIC" | "TOPICS") | ("topic", _, "NAME" | "PATTERN") => Kind::Topic,
         (_, _, "GROUP" | "GROUPS") | ("group", _, "NAME") => Kind::Group,
         (_, _, "BROKER" | "NODE") | ("broker", _, "ID" | "IDS") | ("dev", _, "TARGET") => Kind::Broker,
+        (_, _, "SUBJECT") => Kind::Subject,
+        (_, _, "SCHEMA") => Kind::Schema,
         ("wait", _, "CONDITION") => Kind::Condition,
         (_, "properties", _) => Kind::ClientProperty,
         ("topic", _, "KEY=VALUE") => Kind::TopicConfigValue,
@@ -237,10 +240,11 @@ impl Suggestions {
     /// Returns the names that start with the typed text. A group named `--all-groups` is offered only where it cannot
     /// be taken for that option.
     fn matching(&self, kind: Kind, current: &OsStr) -> Vec<CompletionCandidate> {
+        let files = if kind == Kind::Schema { PathCompleter::file().complete(current) } else { Vec::new() };
         let Some(current) = current.to_str() else { return Vec::new() };
         let is_operand = |name: &str| !name.starts_with('-') || (self.are_options_over && name != "-");
         let fits = |name: &&String| name.starts_with(current) && is_operand(name.as_str());
-        self.source.names(kind).iter().filter(fits).map(CompletionCandidate::new).collect()
+        self.source.names(kind).iter().filter(fits).map(CompletionCandidate::new).chain(files).collect()
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::options::properties;
+use kr_registry::{Deleted, Registry};
 
 use super::configs;
 use crate::args::GlobalArgs;
@@ -30,6 +31,9 @@ pub(super) enum Kind {
     Topic,
     Group,
     Broker,
+    Subject,
+    /// Subject or file.
+    Schema,
     Context,
     TopicConfig,
     /// `KEY=VALUE`, of which only the key is completed.
@@ -66,7 +70,10 @@ impl Source {
                 let keys = properties::known().flat_map(properties::Property::names);
                 keys.map(|key| format!("{key}=")).collect()
             }
-            Kind::Topic | Kind::Group | Kind::Broker => self.of_cluster(kind).unwrap_or_default(),
+            Kind::Schema => self.names(Kind::Subject),
+            Kind::Topic | Kind::Group | Kind::Broker | Kind::Subject => {
+                self.of_cluster(kind).unwrap_or_default()
+            }
         }
     }
 
@@ -100,6 +107,7 @@ impl Source {
         let mut hasher = DefaultHasher::new();
         (&config.bootstrap.value, config.context_name()).hash(&mut hasher);
         (&self.global.properties, &self.global.command_config).hash(&mut hasher);
+        config.registry_url().map(|url| &url.value).hash(&mut hasher);
         self.global.tunnel_options().for_each(|option| option.value.hash(&mut hasher));
         let name = format!("{:016x}-{}", hasher.finish(), format!("{kind:?}").to_lowercase());
         Some(self.environment.cache_dir()?.join("complete").join(name))
@@ -109,18 +117,25 @@ impl Source {
 /// Requests the names from the cluster within the time limit.
 fn request_names(config: &Config, environment: &Environment, kind: Kind) -> Option<Vec<String>> {
     let mut lookup = SecretResolver { environment, io: None };
-    let (mut options, _) = config.client_options(&mut lookup).ok()?;
+    let (mut options, _) = config.without_need_of_brokers().client_options(&mut lookup).ok()?;
+    match kind {
+        Kind::Subject => _ = config.add_registry(&mut options, &mut lookup).ok()?,
+        _ => config.check().ok()?,
+    }
     options.timeout = BUDGET;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
     let asked = async {
-        let client = Client::connect(options).await.ok()?;
+        let client = async || Client::connect(options.clone()).await.ok();
         let mut names: Vec<String> = match kind {
-            Kind::Group => client.list_groups().await.ok()?.0.into_iter().map(|group| group.id).collect(),
+            Kind::Subject => Registry::new(&options).ok()??.subjects(Deleted::Hidden).await.ok()?,
+            Kind::Group => {
+                client().await?.list_groups().await.ok()?.0.into_iter().map(|group| group.id).collect()
+            }
             Kind::Broker => {
-                let cluster = client.describe_cluster().await.ok()?;
+                let cluster = client().await?.describe_cluster().await.ok()?;
                 cluster.brokers.iter().map(|broker| broker.id.to_string()).collect()
             }
-            _ => client.list_topics().await.ok()?.into_iter().map(|topic| topic.name).collect(),
+            _ => client().await?.list_topics().await.ok()?.into_iter().map(|topic| topic.name).collect(),
         };
         names.retain(|name| !name.is_empty() && !name.contains(is_unsafe));
         names.truncate(NAMES_MAX);

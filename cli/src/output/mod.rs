@@ -125,6 +125,12 @@ impl Failure {
         [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()].contains(&self.name.as_str())
     }
 
+    /// Creates the failure of one target from an error of the schema registry.
+    pub fn of_registry(target: impl Into<String>, error: &kr_registry::Error) -> Self {
+        let failure = Self::new(error.class().name(), target, error.to_string());
+        Self { hint: error.hint(), kind: error.class().into(), ..failure }
+    }
+
     /// Creates the failure of one target from an error of the client.
     pub fn of(target: impl Into<String>, error: &kr_client::Error) -> Self {
         let code = error.code();

@@ -63,6 +63,11 @@ impl Page {
         self.parts.push(PagePart::Text(format!("{}\n", escape(line))));
     }
 
+    /// Adds a line of text in a style.
+    pub fn styled_line(&mut self, line: &str, style: TextStyle) {
+        self.parts.push(PagePart::Text(format!("{}\n", style.paint(&escape(line), self.coloured))));
+    }
+
     /// Adds a blank line, unless the page is empty.
     pub fn gap(&mut self) {
         if !self.parts.is_empty() {

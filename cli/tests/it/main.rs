@@ -33,6 +33,7 @@ mod partitions;
 mod process;
 mod reassignments;
 mod recorded;
+mod schema_commands;
 mod schemas;
 mod screen;
 mod share;

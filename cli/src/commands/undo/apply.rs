@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use kr_client::journal::JournalEntry;
-use kr_client::undo::UndoData;
+use kr_client::undo::{RegistryChange, UndoData};
+use kr_registry::Registry;
 use kr_text::shell;
 
 use super::undo_plan::{RestoredValue, UndoPlan};
-use super::{find_change, parts, review};
+use super::{find_change, parts, registry, review};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
 
@@ -72,6 +73,10 @@ impl From<&RestoredValue> for UndoRow {
 pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = find_change(&args.id, context)?;
     let undo = undo_data_of(&entry)?;
+    if let UndoData::Registry { urls, changes } = &undo {
+        let rows = registry_rows(&registry::select(&entry, urls, context)?, changes).await?;
+        return context.show(&Report::of(rows));
+    }
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
     context.show(&Report::of(rows(&parts::read(&client, &undo).await?)))
@@ -85,21 +90,16 @@ fn rows(parts: &[(UndoData, UndoPlan)]) -> Vec<UndoRow> {
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = find_change(&args.id, context)?;
     let undo = undo_data_of(&entry)?;
+    if let UndoData::Registry { urls, changes } = &undo {
+        let selected = registry::select(&entry, urls, context)?;
+        return apply_to_registry(args, &entry, (&selected, changes), context).await;
+    }
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
     let parts = parts::read(&client, &undo).await?;
     let mut report =
         Report { items: rows(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    let changed: Vec<&str> =
-        report.items.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
-    if !changed.is_empty() && !args.anyway {
-        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
-        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
-        return Err(CliError::new(Kind::Refused, message)
-            .hint(format!("compare the values with `kr undo show {}`", entry.id))
-            .hint("undo it anyway with --anyway"));
-    }
+    check_unchanged(args, &entry, &report.items)?;
     let operations: BTreeSet<Operation> =
         parts.iter().flat_map(|(_, plan)| plan.operations.clone()).collect();
     let operations = Vec::from_iter(operations);
@@ -117,6 +117,63 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     if !is_made {
         send(&client, &parts, true, &mut report).await?;
     }
+    context.show(&report)
+}
+
+/// Returns an error if something was changed after the change, unless the user accepts that.
+fn check_unchanged(args: &ApplyArgs, entry: &JournalEntry, rows: &[UndoRow]) -> Result<(), CliError> {
+    let changed: Vec<&str> =
+        rows.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
+    if !changed.is_empty() && !args.anyway {
+        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
+        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
+        return Err(CliError::new(Kind::Refused, message)
+            .hint(format!("compare the values with `kr undo show {}`", entry.id))
+            .hint("undo it anyway with --anyway"));
+    }
+    Ok(())
+}
+
+/// Returns the rows of a change to a schema registry, in the order of the undo.
+async fn registry_rows(selected: &Registry, changes: &[RegistryChange]) -> Result<Vec<UndoRow>, CliError> {
+    let mut rows = Vec::new();
+    for change in changes.iter().rev() {
+        rows.push(UndoRow::from(&registry::compare(selected, change).await?));
+    }
+    Ok(rows)
+}
+
+async fn apply_to_registry(
+    args: &ApplyArgs,
+    entry: &JournalEntry,
+    (selected, changes): (&Registry, &[RegistryChange]),
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let items = registry_rows(selected, changes).await?;
+    check_unchanged(args, entry, &items)?;
+    let operations = Vec::from_iter(changes.iter().map(registry::operation).collect::<BTreeSet<_>>());
+    let plan = Plan {
+        risk: if operations.contains(&Operation::SCHEMA_DELETE) { Risk::Lossy } else { Risk::Careful },
+        effects: items.iter().map(|row| format!("{}: {} -> {}", row.target, row.now, row.then)).collect(),
+        ..review::empty_plan(entry, &operations)
+    };
+    let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
+    change::undo_change(context, &plan, &args.change, Some(&entry.id), &mut report, async |_, report| {
+        for (index, change) in changes.iter().rev().enumerate() {
+            match registry::apply(selected, change).await {
+                Ok(()) => {}
+                Err(error) if error.may_have_been_done() => return Err(error.into()),
+                Err(error) => {
+                    let target = report.items.split_off(index).swap_remove(0).target;
+                    report.failures.push(Failure::of_registry(target, &error));
+                    break;
+                }
+            }
+        }
+        Ok(None)
+    })
+    .await?;
     context.show(&report)
 }
 

@@ -9,6 +9,7 @@ mod credentials;
 mod offsets;
 mod parts;
 mod quotas;
+mod registry;
 mod review;
 mod undo_plan;
 

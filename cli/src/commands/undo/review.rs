@@ -17,6 +17,18 @@ use crate::commands::topic::usage::usage_of_topics;
 use crate::plan::RequestedReplicas;
 use crate::spans::show_rfc3339;
 
+/// Returns the plan of an undo without its effects.
+pub fn empty_plan<'a>(entry: &JournalEntry, operations: &'a [Operation]) -> Plan<'a> {
+    Plan {
+        action: format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at)),
+        operations,
+        risk: Risk::Careful,
+        effects: Vec::new(),
+        targets: entry.begun.targets.clone(),
+        partitions: 0,
+    }
+}
+
 /// Prints the warnings of an undo and returns its plan, which has these operations.
 pub async fn plan<'a>(
     entry: &JournalEntry,
@@ -24,14 +36,7 @@ pub async fn plan<'a>(
     operations: &'a [Operation],
     context: &mut Context,
 ) -> Result<Plan<'a>, CliError> {
-    let mut plan = Plan {
-        action: format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at)),
-        operations,
-        risk: Risk::Careful,
-        effects: Vec::new(),
-        targets: entry.begun.targets.clone(),
-        partitions: 0,
-    };
+    let mut plan = empty_plan(entry, operations);
     if entry.begun.operations.iter().any(|name| name == Operation::TOPIC_ADD_PARTITIONS.name()) {
         context.warn("warning: the partitions that the change added stay, because Kafka cannot remove them");
     }

@@ -1,0 +1,215 @@
+//! `kr schema delete`: deletes subjects or single versions, softly or permanently.
+
+use std::collections::BTreeSet;
+
+use kr_client::undo::{RegistryChange, UndoData};
+use kr_registry::{Deleted, Error, Registry, Version};
+use kr_schema::Level;
+
+use super::source::{failure, parse_subject};
+use crate::commands::prelude::*;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr schema delete orders-value@3
+  kr schema delete orders-key orders-value --dry-run
+  kr schema delete orders-value --permanent --yes";
+
+/// Arguments of `kr schema delete`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct DeleteArgs {
+    /// SUBJECT for all its versions, or SUBJECT@VERSION
+    #[arg(value_name = "SUBJECT", required = true, value_parser = parse_subject)]
+    names: Vec<String>,
+    /// Also remove the schemas, so that records with their ids can no longer be decoded
+    #[arg(long)]
+    permanent: bool,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct SchemaDeleteRow {
+    subject: String,
+    /// Numbers of the deleted versions.
+    versions: Vec<i32>,
+    /// Ids of their schemas, in the same order.
+    ids: Vec<i32>,
+    permanent: bool,
+    /// Name on the command line.
+    #[serde(skip)]
+    target: String,
+    /// True if the whole subject is deleted.
+    #[serde(skip)]
+    is_whole: bool,
+    /// Versions of the subject that are not deleted yet.
+    #[serde(skip)]
+    live: Vec<i32>,
+    /// Level of the subject, which is deleted with it.
+    #[serde(skip)]
+    level: Option<Level>,
+}
+
+impl Item for SchemaDeleteRow {
+    const KIND: &'static str = "kr.schema.delete/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("SUBJECT", |row| Cell::text(&row.subject)),
+        ("VERSIONS", |row| Cell::list(&row.versions)),
+        ("IDS", |row| Cell::list(&row.ids)),
+        ("OUTCOME", |row| Cell::done(if row.permanent { "deleted permanently" } else { "soft-deleted" })),
+    ];
+    const IF_EMPTY: &str = "nothing to delete";
+}
+
+published!(SchemaDeleteRow, "schema delete");
+
+impl SchemaDeleteRow {
+    /// Reads the versions that a name selects; none if they do not exist.
+    async fn read(registry: &Registry, target: &str, permanent: bool) -> Result<Self, Error> {
+        let (subject, wanted) = Version::split(target);
+        let live = registry.versions(subject, Deleted::Hidden).await?;
+        let mut versions =
+            if permanent { registry.versions(subject, Deleted::Included).await? } else { live.clone() };
+        versions.retain(|number| match wanted {
+            None => true,
+            Some(Version::Latest) => live.last() == Some(number),
+            Some(Version::Number(wanted)) => *number == wanted,
+        });
+        let mut ids = Vec::new();
+        for number in &versions {
+            ids.push(registry.version_with(subject, Version::Number(*number), Deleted::Included).await?.id);
+        }
+        let level = registry.own_level(Some(subject)).await.ok().flatten();
+        Ok(Self {
+            subject: subject.to_owned(),
+            versions,
+            ids,
+            permanent,
+            target: target.to_owned(),
+            is_whole: wanted.is_none(),
+            live,
+            level,
+        })
+    }
+
+    /// Returns the reason why the registry would refuse the deletion after those of the `earlier` rows.
+    async fn obstacle(&self, registry: &Registry, earlier: &[Self]) -> Option<Failure> {
+        if self.versions.is_empty() {
+            let message = match self.is_whole {
+                true => format!("there is no subject \"{}\"", self.subject),
+                false => format!("there is no version {}", self.target),
+            };
+            let missing = Failure::new("NOT_FOUND", &self.target, message);
+            return Some(if self.permanent {
+                missing
+            } else {
+                missing.hint("to remove what is soft-deleted, use --permanent")
+            });
+        }
+        for number in &self.versions {
+            let referrers = registry.referrers(&self.subject, *number).await.ok()?;
+            if let Some(id) = referrers.iter().find(|id| earlier.iter().all(|row| !row.ids.contains(id))) {
+                let message = format!("cannot delete {}@{number}: schema {id} refers to it", self.subject);
+                let hint =
+                    format!("delete the versions with that schema first; `kr schema show {id}` lists them");
+                return Some(Failure::new("STILL_REFERENCED", &self.target, message).hint(hint));
+            }
+        }
+        None
+    }
+
+    fn effect(&self) -> String {
+        let (versions, ids) =
+            (counted(self.versions.len(), "version"), crate::output::page::comma_separated(&self.ids));
+        match self.permanent {
+            true => format!(
+                "{}: {versions}; records with the ids {ids} become unreadable, unless another subject has them",
+                self.target
+            ),
+            false => format!(
+                "{}: {versions}; records stay readable, but producers no longer find the schemas",
+                self.target
+            ),
+        }
+    }
+
+    async fn send(&self, registry: &Registry) -> Result<(), Error> {
+        let version = self.versions.first().copied().filter(|_| !self.is_whole);
+        if self.versions.iter().any(|number| self.live.contains(number)) {
+            registry.delete(&self.subject, version, false).await?;
+        }
+        if self.permanent {
+            registry.delete(&self.subject, version, true).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the data for an undo, which registers the schemas again. That makes them the latest versions, so it is
+    /// right only if they were.
+    fn changes(&self) -> Vec<RegistryChange> {
+        if self.permanent || !self.live.ends_with(&self.versions) {
+            return Vec::new();
+        }
+        let subject = || self.subject.clone();
+        let deleted = self.versions.iter().zip(&self.ids).rev();
+        let deleted = deleted.map(|(version, id)| RegistryChange::Deleted {
+            subject: subject(),
+            version: *version,
+            id: *id,
+        });
+        let level = self.level.filter(|_| self.live == self.versions).map(|level| RegistryChange::Level {
+            subject: Some(subject()),
+            before: Some(level.name().to_owned()),
+            after: None,
+        });
+        deleted.chain(level).collect()
+    }
+}
+
+/// Runs `kr schema delete`.
+pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let registry = context.required_registry()?;
+    let (mut report, mut seen) = (Report::<SchemaDeleteRow>::default(), BTreeSet::new());
+    for name in args.names.iter().filter(|name| seen.insert(*name)) {
+        match SchemaDeleteRow::read(&registry, name, args.permanent).await {
+            Ok(row) => match row.obstacle(&registry, &report.items).await {
+                Some(obstacle) => report.failures.push(obstacle),
+                None => report.items.push(row),
+            },
+            Err(error) => report.failures.push(failure(name, error)?),
+        }
+    }
+    let versions =
+        counted(report.items.iter().map(|row| row.versions.len()).sum::<usize>(), "schema version");
+    let plan = Plan {
+        action: if args.permanent {
+            format!("permanently delete {versions}")
+        } else {
+            format!("delete {versions}")
+        },
+        operations: &[Operation::SCHEMA_DELETE],
+        risk: Risk::Lossy,
+        effects: report.items.iter().map(SchemaDeleteRow::effect).collect(),
+        targets: report.items.iter().map(|row| row.target.clone()).collect(),
+        partitions: 0,
+    };
+    change::make(context, &plan, &args.change, report, async |context, report| {
+        let mut changes = Vec::new();
+        for row in std::mem::take(&mut report.items) {
+            match row.send(&registry).await {
+                Ok(()) => {
+                    changes.extend(row.changes());
+                    change::record_completed_part(
+                        context,
+                        UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
+                    );
+                    report.items.push(row);
+                }
+                Err(error) => report.failures.push(failure(&row.target, error)?),
+            }
+        }
+        Ok(None)
+    })
+    .await
+}

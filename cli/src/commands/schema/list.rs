@@ -1,0 +1,144 @@
+//! `kr schema list`: lists subjects with their latest versions, or all versions.
+
+use std::collections::BTreeMap;
+
+use kr_registry::{Deleted, Error, Registry, SubjectVersion, Version};
+use tokio::task::JoinSet;
+
+use super::source::{failure, parse_subject, similar_subject};
+use crate::commands::prelude::*;
+use crate::commands::topic::select::NamePattern;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr schema list
+  kr schema list orders-value
+  kr schema list --prefix orders --versions --deleted";
+
+/// Number of subjects that are requested at the same time.
+const PARALLEL_SUBJECTS: usize = 8;
+
+/// Arguments of `kr schema list`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ListArgs {
+    /// List the versions of this subject
+    #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    subject: Option<String>,
+    /// Treat SUBJECT as a regular expression that matches whole names
+    #[arg(long, requires = "subject", conflicts_with = "prefix")]
+    regex: bool,
+    /// Treat SUBJECT as a name prefix
+    #[arg(long, requires = "subject")]
+    prefix: bool,
+    /// List all versions, not only the latest of each subject
+    #[arg(long)]
+    versions: bool,
+    /// Include soft-deleted subjects and versions
+    #[arg(long)]
+    deleted: bool,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct SchemaRow {
+    subject: String,
+    version: i32,
+    /// Id of the schema, which records contain.
+    id: i32,
+    /// `AVRO`, `PROTOBUF` or `JSON`.
+    format: &'static str,
+    /// Versions that the schema refers to directly, as `SUBJECT@VERSION`.
+    references: Vec<String>,
+    /// True if the version is soft-deleted.
+    deleted: bool,
+}
+
+impl SchemaRow {
+    fn of(version: SubjectVersion, deleted: bool) -> Self {
+        let SubjectVersion { subject, version, id, source, .. } = version;
+        let references =
+            source.references.iter().map(|to| format!("{}@{}", to.subject, to.version)).collect();
+        Self { subject, version, id, format: source.format.schema_type(), references, deleted }
+    }
+}
+
+impl Item for SchemaRow {
+    const KIND: &'static str = "kr.schema.list/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("SUBJECT", |row| Cell::text(&row.subject)),
+        ("VERSION", |row| Cell::number(row.version)),
+        ("ID", |row| Cell::number(row.id)),
+        ("FORMAT", |row| Cell::text(row.format)),
+        ("DELETED", |row| Cell::yes_or_no(row.deleted).styled_if(row.deleted, TextStyle::Warning)),
+        ("REFERENCES", |row| Cell::list(&row.references)),
+    ];
+    const IF_EMPTY: &str = "no subjects";
+}
+
+published!(SchemaRow, "schema list");
+
+/// Runs `kr schema list`.
+pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let pattern =
+        args.subject.as_ref().map(|name| NamePattern::read(name, args.regex, args.prefix)).transpose()?;
+    let registry = context.required_registry()?;
+    let deleted = if args.deleted { Deleted::Included } else { Deleted::Hidden };
+    if let Some(NamePattern::Literal(subject)) = &pattern {
+        let rows = rows_of(&registry, subject, true, deleted).await?;
+        if rows.is_empty() {
+            let error = CliError::failed(format!("there is no subject \"{subject}\""));
+            return Err(similar_subject(&registry, subject).await.into_iter().fold(error, CliError::hint));
+        }
+        return context.show(&Report::of(rows));
+    }
+    let mut subjects = registry.subjects(deleted).await?;
+    subjects.retain(|subject| pattern.as_ref().is_none_or(|pattern| pattern.matches(subject)));
+    let mut report = Report::default();
+    if !args.versions && subjects.len() > PARALLEL_SUBJECTS {
+        // The subjects that this list lacks are requested one by one.
+        let listed = registry.latest_versions().await.unwrap_or_default();
+        let mut latest: BTreeMap<_, _> =
+            listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
+        subjects.retain(|subject| {
+            latest.remove(subject).map(|found| report.items.push(SchemaRow::of(found, false))).is_none()
+        });
+    }
+    let (mut subjects, mut running) = (subjects.into_iter(), JoinSet::new());
+    loop {
+        for subject in subjects.by_ref().take(PARALLEL_SUBJECTS - running.len()) {
+            let (registry, wants_all) = (registry.clone(), args.versions);
+            running.spawn(async move { (rows_of(&registry, &subject, wants_all, deleted).await, subject) });
+        }
+        let Some(finished) = running.join_next().await else { break };
+        match finished.map_err(|error| CliError::internal("a request has failed").caused_by(error))? {
+            (Ok(rows), _) => report.items.extend(rows),
+            (Err(error), subject) => report.failures.push(failure(&subject, error)?),
+        }
+    }
+    report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
+    report.failures.sort_by(|a, b| a.target.cmp(&b.target));
+    context.show(&report)
+}
+
+/// Returns all versions of a subject, or the latest one. That is a deleted one only if all are.
+async fn rows_of(
+    registry: &Registry,
+    subject: &str,
+    wants_all: bool,
+    deleted: Deleted,
+) -> Result<Vec<SchemaRow>, Error> {
+    let live = registry.versions(subject, Deleted::Hidden).await?;
+    let mut numbers = match deleted == Deleted::Included && (wants_all || live.is_empty()) {
+        true => registry.versions(subject, deleted).await?,
+        false => live.clone(),
+    };
+    if !wants_all {
+        numbers.drain(..numbers.len().saturating_sub(1));
+    }
+    let mut rows = Vec::new();
+    for number in numbers {
+        let version = registry.version_with(subject, Version::Number(number), deleted).await?;
+        rows.push(SchemaRow::of(version, !live.contains(&number)));
+    }
+    Ok(rows)
+}

@@ -1,0 +1,145 @@
+//! `kr schema register`: registers a schema file, and the files that it imports. All of them are checked before the first
+//! is registered.
+
+use std::path::PathBuf;
+
+use kr_client::undo::{RegistryChange, UndoData};
+use kr_registry::{Registration, Registry, SchemaPart, Version};
+
+use super::check::CheckResult;
+use super::source::{FileArgs, parse_subject};
+use crate::commands::prelude::*;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr schema register orders-value order.avsc
+  kr schema register orders-value proto/acme/order.proto -I proto --dry-run
+  kr schema register orders-value order.avsc --reference com.acme.Address=address-value@2";
+
+/// Arguments of `kr schema register`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct RegisterArgs {
+    /// Subject, such as orders-value for the values of the topic orders
+    #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    subject: String,
+    /// Schema file: Avro, Protobuf or JSON Schema
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    #[command(flatten)]
+    files: FileArgs,
+    /// Let the registry sort the parts of the schema whose order has no meaning
+    #[arg(long)]
+    normalize: bool,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct SchemaRegisterRow {
+    subject: String,
+    /// Number of the version; null in a dry run if it is new.
+    version: Option<i32>,
+    /// Id of the schema; null in a dry run if it is new.
+    id: Option<i32>,
+    /// `AVRO`, `PROTOBUF` or `JSON`.
+    format: &'static str,
+    /// False if the subject already had this schema.
+    is_new: bool,
+}
+
+impl SchemaRegisterRow {
+    fn of(part: &SchemaPart) -> Self {
+        let (version, id) = part.version.as_ref().map(|found| (found.version, found.id)).unzip();
+        Self {
+            subject: part.subject.clone(),
+            version,
+            id,
+            format: part.schema.format().schema_type(),
+            is_new: id.is_none(),
+        }
+    }
+}
+
+impl Item for SchemaRegisterRow {
+    const KIND: &'static str = "kr.schema.register/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("SUBJECT", |row| Cell::text(&row.subject)),
+        ("VERSION", |row| Cell::maybe(row.version)),
+        ("ID", |row| Cell::maybe(row.id)),
+        ("FORMAT", |row| Cell::text(row.format)),
+        ("OUTCOME", |row| if row.is_new { Cell::done("registered") } else { Cell::text("exists") }),
+    ];
+}
+
+published!(SchemaRegisterRow, "schema register");
+
+/// Runs `kr schema register`.
+pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if let (subject, Some(_)) = Version::split(&args.subject) {
+        return Err(CliError::usage("the registry chooses the version")
+            .hint(format!("name only the subject: {subject}")));
+    }
+    let registry = context.required_registry()?;
+    let (local, given) = args.files.load(&args.file, context).await?;
+    let mut registration =
+        Registration::plan(&registry, &args.subject, (&local, &given), args.normalize).await?;
+    let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();
+    let new: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();
+    for index in new.iter().copied() {
+        let is_import = index + 1 < rows.len();
+        let label = if is_import {
+            format!("the import {}", rows[index].subject)
+        } else {
+            args.file.display().to_string()
+        };
+        check(&registry, &registration, index, &label).await?;
+    }
+    let targets: Vec<String> = new.iter().map(|index| rows[*index].subject.clone()).collect();
+    let plan = Plan {
+        action: format!("register {}", counted(new.len(), "schema")),
+        operations: &[Operation::SCHEMA_REGISTER],
+        risk: Risk::Routine,
+        effects: targets.iter().map(|subject| format!("{subject} gets a new version")).collect(),
+        targets,
+        partitions: 0,
+    };
+    change::make(context, &plan, &args.change, Report::of(rows), async |context, report| {
+        let mut changes = Vec::new();
+        for index in new {
+            let added = registration.register(&registry, index).await?;
+            (report.items[index].version, report.items[index].id) = (Some(added.version), Some(added.id));
+            changes.push(RegistryChange::Registered {
+                subject: added.subject.clone(),
+                version: added.version,
+                id: added.id,
+            });
+            change::record_completed_part(
+                context,
+                UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
+            );
+        }
+        Ok(None)
+    })
+    .await
+}
+
+/// Returns an error if the registry would reject one of the files.
+async fn check(
+    registry: &Registry,
+    registration: &Registration,
+    index: usize,
+    label: &str,
+) -> Result<(), CliError> {
+    let (SchemaPart { subject, schema, .. }, source) =
+        (&registration.parts()[index], registration.source(index));
+    schema.verify().map_err(|error| CliError::usage(format!("cannot use {label}: {error}")))?;
+    let check = match registry.check(subject, (schema, source.as_ref()), None).await {
+        Err(error) if error.is_unavailable() => return Err(error.into()),
+        Ok(check) if !check.is_compatible() => CheckResult::of_subject(label, subject, check),
+        // A user who may not read the level may still register, and the registry checks the schema then.
+        Ok(_) | Err(_) => return Ok(()),
+    };
+    let error = CliError::failed(format!("registered nothing: {}", check.summary()));
+    Err(check.details().into_iter().fold(error, CliError::hint))
+}

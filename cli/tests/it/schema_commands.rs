@@ -1,0 +1,271 @@
+//! `kr schema` against a registry in memory. The brokers of the context do not exist, because no command needs them.
+
+use kr_registry_server::MemoryRegistry;
+use kr_schema::Format;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::{Ran, Setting, run_in};
+
+const ID: &str = r#"{"name":"id","type":"long"}"#;
+
+fn order(fields: &str) -> String {
+    format!(r#"{{"type":"record","name":"Order","namespace":"shop","fields":[{fields}]}}"#)
+}
+
+struct Project {
+    registry: MemoryRegistry,
+    home: TempDir,
+}
+
+impl Project {
+    /// Creates a context with these rules, and a registry with two versions of `orders-value`.
+    fn with_rules(rules: &str) -> Self {
+        let project = Self { registry: MemoryRegistry::start(), home: tempfile::tempdir().unwrap() };
+        for fields in [r#"{"name":"id","type":"int"}"#, ID] {
+            project.registry.register("orders-value", Format::Avro, &order(fields), &[]);
+        }
+        let url = project.registry.url();
+        project.write(
+            ".config/kr/config.toml",
+            format!(
+                "current = \"prod\"\n[contexts.prod]\nbootstrap_servers = \"127.0.0.1:1\"\n{rules}\n\
+                properties = {{ \"schema.registry.url\" = \"{url}\" }}\n"
+            ),
+        );
+        project
+    }
+
+    fn new() -> Self {
+        Self::with_rules("")
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        let file = self.home.path().join(name);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, content).unwrap();
+    }
+
+    /// Runs a command line, in which `~` is the home directory.
+    fn run(&self, line: &str) -> Ran {
+        let home = self.home.path().display().to_string();
+        let words: Vec<String> = line.split(' ').map(|word| word.replace('~', &home)).collect();
+        let setting = Setting { environment: vec![("HOME".to_owned(), home.clone())], ..Setting::clean() };
+        let ran = run_in(setting, &words.iter().map(String::as_str).collect::<Vec<_>>());
+        let plain = |text: String| text.replace(&home, "~").replace(&self.registry.url(), "URL");
+        Ran { stdout: plain(ran.stdout), stderr: plain(ran.stderr), ..ran }
+    }
+
+    #[track_caller]
+    fn expect(&self, line: &str, code: u8, text: &str) {
+        let ran = self.run(line);
+        assert!(ran.code == code && ran.page().contains(text), "{line}\n{}", ran.page());
+    }
+
+    #[track_caller]
+    fn items(&self, line: &str) -> Value {
+        let ran = self.run(&format!("{line} -o json"));
+        assert_eq!(ran.code, 0, "{line}\n{}", ran.page());
+        serde_json::from_str::<Value>(&ran.stdout).unwrap()["items"].take()
+    }
+
+    /// Returns all versions that are not deleted, as `SUBJECT@VERSION=ID`.
+    fn versions(&self) -> String {
+        let items = self.items("schema list --versions");
+        let name =
+            |row: &Value| format!("{}@{}={}", row["subject"].as_str().unwrap(), row["version"], row["id"]);
+        items.as_array().unwrap().iter().map(name).collect::<Vec<_>>().join(" ")
+    }
+}
+
+const UNCHANGED: &str = "orders-value@1=1 orders-value@2=2";
+
+#[test]
+fn list_and_show_find_subjects_versions_and_ids() {
+    let project = Project::new();
+    project.expect("schema list", 0, "orders-value        2   2  AVRO");
+    assert_eq!(project.items("schema show 1")[0]["used_by"], json!(["orders-value@1"]));
+    let text = project.run("schema show orders-value --text").stdout;
+    assert_eq!(serde_json::from_str::<Value>(&text).unwrap().to_string(), order(ID));
+    project.expect(
+        "schema show orders",
+        1,
+        "error: there is no subject \"orders\"\nhint: did you mean \"orders-value\"?",
+    );
+    project.expect("schema show orders-value@7", 1, "subject \"orders-value\" has no version 7");
+    project.expect("schema show 9", 1, "the schema registry has no schema 9");
+}
+
+#[test]
+fn many_subjects_are_listed_with_two_requests() {
+    let project = Project::new();
+    for index in 0..50 {
+        project.registry.register(&format!("a/b {index}"), Format::Json, "{}", &[]);
+    }
+    assert_eq!(project.items("schema list").as_array().unwrap().len(), 51);
+    assert_eq!(project.registry.requests().len(), 2);
+}
+
+#[test]
+fn diff_ignores_layout_and_exits_with_3_for_a_difference() {
+    let project = Project::new();
+    project.write("same.avsc", order(ID).replace(',', ",\r\n"));
+    project.expect("schema diff orders-value ~/same.avsc", 0, "no differences");
+    project.expect("schema diff orders-value", 3, "-      \"type\": \"int\"\n+      \"type\": \"long\"\n");
+}
+
+#[test]
+fn check_names_the_field_and_the_readers() {
+    let project = Project::new();
+    project.write("new.avsc", order(&format!(r#"{ID},{{"name":"note","type":"string"}}"#)));
+    assert_eq!(
+        project.run("schema check orders-value ~/new.avsc").page(),
+        "[exit 3]\n~/new.avsc is not BACKWARD compatible with orders-value@2\n\n\
+        readers with ~/new.avsc cannot read data written with orders-value@2:\n  \
+        Order.note: the writer does not have this field, and the reader has no default for it\n"
+    );
+    project.expect("schema check orders-value ~/new.avsc --level forward", 0, "is FORWARD compatible");
+    let transitive = "schema check orders-value ~/new.avsc --level forward-transitive";
+    project.expect(
+        transitive,
+        3,
+        "readers with orders-value@1 cannot read data written with ~/new.avsc:\n  Order.id:",
+    );
+    project.expect(
+        "schema check order-value ~/new.avsc",
+        0,
+        "warning: there is no subject \"order-value\"; did you mean",
+    );
+    project.expect("schema check ~/new.avsc orders-value", 2, "the new schema must come last");
+    project.expect("schema register orders-value ~/new.avsc --dry-run", 1, "Order.note:");
+}
+
+#[test]
+fn files_from_windows_are_checked_with_their_imports_and_without_a_registry() {
+    let project = Project::new();
+    for (directory, size) in [("old", "long"), ("new", "int")] {
+        let utf16 = |text: String| {
+            format!("\u{feff}{text}\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()
+        };
+        project.write(&format!("{directory}/order.avsc"), utf16(order(r#"{"name":"box","type":"Box"}"#)));
+        let import =
+            format!(r#"{{"type":"record","name":"shop.Box","fields":[{{"name":"size","type":"{size}"}}]}}"#);
+        project.write(&format!("{directory}/parts.avsc"), utf16(import));
+    }
+    project.expect(
+        "schema check ~/old/order.avsc ~/new/order.avsc",
+        3,
+        "Order.box.size: the writer may write long",
+    );
+    project.expect(
+        "schema diff ~/old/order.avsc ~/new/order.avsc",
+        3,
+        "--- ~/old/order.avsc, import shop.Box\n",
+    );
+    assert_eq!(project.registry.requests(), [""; 0]);
+}
+
+#[test]
+fn register_adds_imports_first_and_can_be_repeated_and_undone() {
+    let project = Project::new();
+    let proto = |rest: &str| format!("syntax = \"proto3\";\npackage acme;\n{rest}\n");
+    project.write("acme/unit.proto", proto("message Unit {}"));
+    project.write("acme/money.proto", proto("import \"acme/unit.proto\"; message Money { Unit unit = 1; }"));
+    project.write("acme/bill.proto", proto("import \"acme/money.proto\"; message Bill { Money total = 1; }"));
+    project.expect("schema register bills ~/acme/bill.proto --dry-run", 0, "would be registered");
+    assert_eq!(project.versions(), UNCHANGED);
+    project.expect("schema register bills ~/acme/bill.proto", 0, "registered");
+    assert_eq!(project.versions(), format!("acme/money.proto@1=4 acme/unit.proto@1=3 bills@1=5 {UNCHANGED}"));
+    assert_eq!(project.items("schema register bills ~/acme/bill.proto")[2]["is_new"], false);
+    project.expect(
+        "schema delete acme/unit.proto --dry-run",
+        1,
+        "cannot delete acme/unit.proto@1: schema 4 refers to it",
+    );
+    project.expect("undo apply last --yes", 0, "soft-deleted");
+    assert_eq!(project.versions(), UNCHANGED);
+}
+
+#[test]
+fn reference_takes_an_import_from_the_registry() {
+    let project = Project::new();
+    project.write("orders.avsc", r#"{"type":"array","items":"shop.Order"}"#);
+    project.expect("schema register batches ~/orders.avsc", 2, "use --reference NAME=SUBJECT");
+    project.expect(
+        "schema register batches ~/orders.avsc --reference shop.Order=orders-value",
+        0,
+        "registered",
+    );
+    let references = json!([{ "name": "shop.Order", "subject": "orders-value", "version": 2 }]);
+    assert_eq!(project.items("schema show batches")[0]["references"], references);
+}
+
+#[test]
+fn soft_deletion_is_undone_with_its_ids_and_its_level() {
+    let project = Project::new();
+    project.items("schema compatibility set orders-value backward-transitive");
+    project.expect("schema delete orders-value", 6, "confirmation required");
+    project.expect("schema delete orders-value nope --yes", 1, "there is no subject \"nope\"");
+    assert_eq!(project.items("schema list --deleted")[0]["deleted"], true);
+    project.items("undo apply last");
+    assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2");
+    assert_eq!(project.items("schema compatibility get orders-value")[0]["level"], "BACKWARD_TRANSITIVE");
+    project.items("schema delete orders-value --permanent --yes");
+    project.expect("schema show 2", 1, "no schema 2");
+    project.expect("undo apply last", 1, "cannot be undone");
+}
+
+#[test]
+fn level_is_restored_only_on_its_registry_and_only_if_it_is_unchanged() {
+    let project = Project::new();
+    project.expect("schema compatibility set NONE", 2, "use --default");
+    project.items("schema compatibility set --default NONE");
+    project.expect(
+        "undo apply last --schema-registry-url http://127.0.0.1:1",
+        6,
+        "was made on the schema registry URL",
+    );
+    project.registry.call("PUT", "/config", &json!({ "compatibility": "FULL" }));
+    project.expect("undo apply last", 6, "changed since then: compatibility level of the registry");
+    project.items("undo apply last --anyway");
+    let wanted = json!([{ "subject": "orders-value", "level": "BACKWARD", "is_default": true }]);
+    assert_eq!(project.items("schema compatibility get orders-value"), wanted);
+}
+
+#[test]
+fn safety_rules_and_dry_runs_send_no_change() {
+    for (rules, option, code) in [
+        ("read_only = true", "--yes", 6),
+        ("protected = [\"schema\"]", "--yes", 6),
+        ("expect_cluster_id = \"other\"", "--yes", 4),
+        ("", "--dry-run", 0),
+    ] {
+        let project = Project::with_rules(rules);
+        project.write("a.json", "{}");
+        for change in ["register a ~/a.json", "delete orders-value", "compatibility set orders-value NONE"] {
+            project.expect(&format!("schema {change} {option}"), code, "");
+        }
+        let is_change = |request: &String| !request.starts_with("GET ") && request != "POST /subjects/a";
+        assert_eq!(project.registry.requests().into_iter().find(is_change), None, "{rules}");
+    }
+}
+
+#[test]
+fn settings_of_the_registry_concern_only_commands_that_use_it() {
+    let project = Project::new();
+    project.write("only.properties", format!("schema.registry.url={}\r\n", project.registry.url()));
+    project.expect("schema list --command-config ~/only.properties", 0, "orders-value");
+    project.expect("schema list -X basic.auth.user.info=env:UNSET", 2, "UNSET");
+    project.expect("topic list -X basic.auth.user.info=env:UNSET", 4, "127.0.0.1:1");
+    project.expect("schema list -b 127.0.0.1:1", 2, "no schema registry is configured");
+    project.expect(
+        "schema list --schema-registry-url http://u:geheim@127.0.0.1:1",
+        2,
+        "can read secrets on the command line",
+    );
+    project.expect(
+        "schema list --schema-registry-url http://127.0.0.1:1",
+        4,
+        "http://127.0.0.1:1 is unreachable",
+    );
+}
