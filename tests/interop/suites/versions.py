@@ -16,6 +16,7 @@ COMPANIONS: dict[str, list[str]] = _TABLES["companions"]
 TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
+AVRO: str = _TABLES["avro"]["java"]
 
 if __name__ == "__main__":
     print(*sorted({*TOOLS, *BROKERS}))
