@@ -12,6 +12,8 @@ mod fault_rules;
 mod faults;
 #[path = "dev/interchange.rs"]
 mod interchange;
+#[path = "dev/nodes.rs"]
+mod nodes;
 #[path = "dev/partial_rights.rs"]
 mod partial_rights;
 #[path = "dev/recovery.rs"]
@@ -28,6 +30,8 @@ mod secure;
 mod selection;
 #[path = "dev/trace.rs"]
 mod trace;
+#[path = "dev/snapshots.rs"]
+mod snapshots;
 #[path = "dev/waiting.rs"]
 mod waiting;
 
@@ -120,6 +124,10 @@ impl Drop for User {
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
+}
+
+fn words(line: &str) -> Vec<&str> {
+    line.split_whitespace().collect()
 }
 
 fn first_item(document: &str) -> Value {

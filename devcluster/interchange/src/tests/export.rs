@@ -191,3 +191,27 @@ async fn strimzi_resources_have_valid_names_and_report_what_they_lack() {
     assert_eq!(manifest.topics.unwrap().keys().collect::<Vec<_>>(), ["Orders", "orders"]);
     assert_eq!(manifest.acls.unwrap().first().unwrap().principal, "User:CN=alice");
 }
+
+#[tokio::test]
+async fn dynamic_quorum_and_settings_of_single_nodes_are_exported() {
+    let original = Original::with_dynamic_quorum();
+    let node_properties = [(6, [("num.partitions".to_owned(), "9".to_owned())].into())].into();
+    original.import(&original.write_all(), Spec { node_properties, ..spec() }, false).await.unwrap();
+    original.export(ExportFormat::Properties).unwrap();
+    let (first, second) = (original.properties(5), original.properties(6));
+    assert!(
+        first.contains_key("controller.quorum.bootstrap.servers")
+            && !first.contains_key("controller.quorum.voters")
+    );
+    assert_eq!((first.get("num.partitions"), &*second["num.partitions"]), (None, "9"));
+    let first_snapshot = |node: i32| {
+        let dir = original.out().join(format!("node-{node}/data")).join(layout::METADATA_DIR);
+        dir.join(layout::snapshot_file(Offset::ZERO, LeaderEpoch(0))).exists()
+    };
+    assert!(first_snapshot(20) && !first_snapshot(5));
+    fs::remove_dir_all(original.out()).unwrap();
+    original.export(ExportFormat::Compose).unwrap();
+    let services = &original.documents("compose.yaml")[0]["services"];
+    assert!(services["node-20"]["command"].to_string().contains("--initial-controllers 20@node-20:"));
+    assert!(services["node-5"]["command"].to_string().contains("--no-initial-controllers"));
+}

@@ -2,7 +2,6 @@
 
 use kr_devcluster::SecureMode;
 use kr_log::checkpoint;
-use kr_wire::control::{KraftVoter, KraftVoters, VoterEndpoint};
 use kr_wire::ids::PartitionId;
 use kr_wire::metadata_records::{BeginTransactionRecord, FeatureLevelRecord, ZkMigrationStateRecord};
 
@@ -73,17 +72,25 @@ async fn single_broker_needs_force_and_then_leads_its_partitions() {
 }
 
 #[tokio::test]
-async fn dynamic_quorum_needs_force_and_leaves_no_address_of_a_voter() {
-    let mut original = Original::new();
-    let endpoints =
-        vec![VoterEndpoint { name: "CONTROLLER".to_owned(), host: ORIGINAL_HOST.to_owned(), port: 9093 }];
-    let voters = vec![KraftVoter { voter_id: NodeId(20), endpoints, ..KraftVoter::default() }];
-    original.control.push(ControlRecord::KraftVoters(KraftVoters { voters }));
-    let dirs = original.write_all();
-    assert!(original.refusal(&dirs).await.contains("quorum is dynamic"));
-    original.import(&dirs, spec(), true).await.unwrap();
-    assert!(!files(original.copy().dir()).values().any(|content| names_original_host(content)));
-    assert!(original.copied_log(20).image.topic_by_name("orders").is_some());
+async fn dynamic_quorum_keeps_its_history_and_gets_the_addresses_of_the_copy() {
+    let original = Original::with_dynamic_quorum();
+    original.import(&original.write_all(), spec(), false).await.unwrap();
+    let state = original.state();
+    assert!(state.has_dynamic_quorum);
+    let metadata = original.copy().dir().join("node-20").join(layout::METADATA_DIR);
+    let log = original.copied_log(20);
+    let snapshot = metadata.join(layout::snapshot_file(log.end, log.epoch));
+    let control = kr_metadata::snapshot::Snapshot::read(&fs::read(&snapshot).unwrap()).unwrap().control;
+    let [_, ControlRecord::KraftVoters(KraftVoters { voters })] = &control[..] else { panic!("{control:?}") };
+    let [KraftVoter { voter_directory_id, endpoints, .. }] = &voters[..] else { panic!("{voters:?}") };
+    assert_eq!((*voter_directory_id, endpoints[0].port), (directory_id(20), state.nodes[3].controller_port));
+    assert!(
+        !files(original.copy().dir())
+            .values()
+            .any(|bytes| String::from_utf8_lossy(bytes).contains(VOTER_HOST))
+    );
+    fs::remove_file(snapshot).unwrap();
+    assert_eq!(original.copied_log(20).image, log.image);
 }
 
 #[tokio::test]

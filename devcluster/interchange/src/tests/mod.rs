@@ -3,6 +3,7 @@
 mod export;
 mod import;
 mod recorded;
+mod snapshots;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,7 +14,9 @@ use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, layout};
 use kr_metadata::bootstrap;
 use kr_wire::batch::BatchBuilder;
-use kr_wire::control::{ControlRecord, LeaderChange, Voter, control_batch};
+use kr_wire::control::{
+    ControlRecord, KraftVoter, KraftVoters, LeaderChange, Voter, VoterEndpoint, control_batch,
+};
 use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, Uuid};
 use kr_wire::metadata_records::{
     ConfigRecord, Endpoint, MetadataRecord, PartitionRecord, RegisterBrokerRecord, RegisterControllerRecord,
@@ -26,6 +29,7 @@ use crate::{Import, InterchangeError, Transfer};
 
 const CLUSTER_ID: &str = "S3ItSW50ZXJjaGFuZ2UtMQ";
 const ORIGINAL_HOST: &str = "production.invalid";
+const VOTER_HOST: &str = "voter.invalid";
 const SEGMENT: &str = "00000000000000000000.log";
 
 /// Original cluster with the brokers 5, 6 and 7 and the controller 20, and a place for its copy.
@@ -67,6 +71,15 @@ impl Original {
             records,
         };
         original.add_topic("orders");
+        original
+    }
+
+    fn with_dynamic_quorum() -> Self {
+        let mut original = Self::new();
+        let endpoints =
+            vec![VoterEndpoint { name: "CONTROLLER".to_owned(), host: VOTER_HOST.to_owned(), port: 9093 }];
+        let voters = vec![KraftVoter { voter_id: NodeId(20), endpoints, ..KraftVoter::default() }];
+        original.control.push(ControlRecord::KraftVoters(KraftVoters { voters }));
         original
     }
 

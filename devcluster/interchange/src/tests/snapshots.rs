@@ -1,0 +1,92 @@
+//! Snapshots of a cluster that was imported and never started: interruptions, damage and leftovers.
+
+use super::*;
+use crate::Snapshots;
+
+/// Returns a stopped cluster with a snapshot named `base`.
+async fn saved() -> (Original, Snapshots) {
+    let original = Original::with_dynamic_quorum();
+    let dirs = original.write_all();
+    fs::create_dir(dirs[0].join("orders-0")).unwrap();
+    fs::write(dirs[0].join("orders-0").join(SEGMENT), [2; 40]).unwrap();
+    original.import(&dirs, spec(), false).await.unwrap();
+    let snapshots = Snapshots::of(&original.root());
+    save(&original, &Transfer::default(), false).unwrap();
+    (original, snapshots)
+}
+
+fn save(original: &Original, transfer: &Transfer, replaces: bool) -> Result<(), InterchangeError> {
+    Snapshots::of(&original.root()).draft()?.copy(&original.copy(), transfer)?.commit("base", replaces)
+}
+
+async fn restore(original: &Original, spec: Spec, transfer: &Transfer) -> Result<(), InterchangeError> {
+    let snapshot = Snapshots::of(&original.root()).open("base")?;
+    let adoption = snapshot.begin_restore(&original.root(), &spec).await?;
+    snapshot.restore(&adoption, transfer)?;
+    Ok(adoption.finish()?)
+}
+
+fn interrupted() -> Transfer {
+    let transfer = Transfer::default();
+    transfer.interrupt();
+    transfer
+}
+
+#[tokio::test]
+async fn new_cluster_has_another_id_and_none_of_the_original_ports() {
+    let (original, _) = saved().await;
+    let more_nodes = Spec { nodes: Some(4), ..Spec::named("second") };
+    restore(&original, more_nodes, &Transfer::default()).await.unwrap();
+    let dir = ClusterDir::of(&original.root(), "second");
+    let (first, second) = (original.state(), dir.state().unwrap().unwrap());
+    assert_ne!(second.cluster_id, first.cluster_id);
+    assert!(second.ports().all(|port| first.ports().all(|other| other != port)));
+    assert_eq!(second.nodes.len(), 5);
+    for node in &second.nodes {
+        let meta =
+            MetaProperties::read(&RealDisk::default(), &dir.dir().join(node.dir_name())).unwrap().unwrap();
+        assert_eq!(meta.cluster_id.as_ref(), Some(&second.cluster_id));
+    }
+    let port = first.node(20).unwrap().controller_port.to_be_bytes();
+    let address = [b"127.0.0.1", &port[..]].concat();
+    assert!(
+        !files(dir.dir()).values().any(|bytes| bytes.windows(address.len()).any(|found| found == address))
+    );
+}
+
+#[tokio::test]
+async fn interrupted_save_and_restore_change_nothing() {
+    let (original, _) = saved().await;
+    let before = files(&original.root());
+    assert!(matches!(save(&original, &interrupted(), true), Err(InterchangeError::Interrupted)));
+    assert!(save(&original, &Transfer::default(), false).is_err(), "the name is taken");
+    for spec in [Spec { fresh: true, ..Spec::named("copy") }, Spec::named("second")] {
+        assert!(matches!(restore(&original, spec, &interrupted()).await, Err(InterchangeError::Interrupted)));
+    }
+    assert!(files(&original.root()) == before);
+}
+
+#[tokio::test]
+async fn snapshot_with_a_missing_file_is_refused() {
+    let (original, snapshots) = saved().await;
+    fs::remove_file(snapshots.path("base").unwrap().join("node-5/orders-0").join(SEGMENT)).unwrap();
+    let error = restore(&original, Spec::named("second"), &Transfer::default()).await.unwrap_err();
+    assert!(error.to_string().starts_with("cannot use snapshot \"base\": its files have"), "{error}");
+    snapshots.delete("base").unwrap();
+    assert_eq!(snapshots.names().unwrap(), [""; 0]);
+}
+
+#[tokio::test]
+async fn killed_replacement_leaves_the_old_snapshot_and_the_next_save_cleans_up() {
+    let (original, snapshots) = saved().await;
+    let dir = original.root().join("snapshots");
+    fs::rename(dir.join("base"), dir.join(".base.old")).unwrap();
+    fs::create_dir(dir.join(".1234.tmp")).unwrap();
+    assert_eq!(snapshots.names().unwrap(), ["base"]);
+    restore(&original, Spec::named("second"), &Transfer::default()).await.unwrap();
+    let other = snapshots.draft().unwrap();
+    save(&original, &Transfer::default(), true).unwrap();
+    assert_eq!(fs::read_dir(&dir).unwrap().count(), 2, "the draft of another process stays");
+    drop(other);
+    assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
+}
