@@ -23,6 +23,7 @@ mod partitions;
 mod percentile;
 mod rebalance;
 mod silence;
+mod snapshot;
 mod start;
 mod system;
 mod table;
@@ -104,6 +105,9 @@ async fn measure_running(
         note(vec![Figure::megabytes("memory, idle", running.memory()?).at_most(60.0)]);
     }
     let client = connect(&running.bootstrap, Duration::from_secs(10)).await?;
+    if options.wants(Part::Snapshot) && matches!(running.system(), System::Kr { .. }) {
+        note(snapshot::measure(running, &client, options).await?);
+    }
     if options.wants(Part::Commands) && matches!(running.system(), System::Kr { .. }) {
         commands::measure(running, &client, options, commands).await?;
     }

@@ -8,8 +8,8 @@ pub const USAGE: &str = "\
 usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fast|real] [--kr PATH] [--dir DIR]
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
                 [--baseline PATH] [--runs N] [--python PATH]
-parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding and
-footprint, which only run when they are named";
+parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding,
+footprint and snapshot, which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,11 +36,13 @@ pub enum Part {
     Decoding,
     /// Memory of an idle cluster after a load, and with many partitions.
     Footprint,
+    /// Saving a snapshot, and starting from it.
+    Snapshot,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 11] = [
+    const ALL: [(&'static str, Self); 12] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -52,6 +54,7 @@ impl Part {
         ("commands", Self::Commands),
         ("decoding", Self::Decoding),
         ("footprint", Self::Footprint),
+        ("snapshot", Self::Snapshot),
     ];
 }
 
@@ -127,7 +130,10 @@ impl Options {
                 .map(|(_, part)| part)
                 .into_iter()
                 .filter(|part| {
-                    !matches!(part, Part::Commands | Part::Decoding | Part::Compaction | Part::Footprint)
+                    !matches!(
+                        part,
+                        Part::Commands | Part::Decoding | Part::Compaction | Part::Footprint | Part::Snapshot
+                    )
                 })
                 .collect(),
         };

@@ -17,7 +17,7 @@ use tokio::process::{Child, ChildStdout, Command};
 use crate::options::System;
 
 /// The name both systems give the cluster.
-const NAME: &str = "bench";
+pub const NAME: &str = "bench";
 
 /// Number of brokers. They use consecutive ports.
 const NODES: u16 = 3;
@@ -121,7 +121,8 @@ impl Running {
         let _ = tokio::time::timeout(timeout, self.child.wait()).await;
     }
 
-    async fn run(&self, words: &[&str]) -> Result<(), String> {
+    /// Runs a command of the system, which must succeed.
+    pub async fn run(&self, words: &[&str]) -> Result<(), String> {
         let program: &PathBuf = match &self.system {
             System::Kr { program, .. } => program,
             System::Apache { script, .. } => script,
