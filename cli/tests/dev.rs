@@ -28,10 +28,10 @@ mod running;
 mod secure;
 #[path = "dev/selection.rs"]
 mod selection;
-#[path = "dev/trace.rs"]
-mod trace;
 #[path = "dev/snapshots.rs"]
 mod snapshots;
+#[path = "dev/trace.rs"]
+mod trace;
 #[path = "dev/waiting.rs"]
 mod waiting;
 

@@ -114,7 +114,7 @@ pub struct ReplaceDiskArgs {
 
     /// Replace it even if records or the majority of the quorum are lost
     #[arg(long)]
-    force: bool,
+    allow_data_loss: bool,
 
     #[command(flatten)]
     confirm: ConfirmArgs,
@@ -190,7 +190,7 @@ async fn confirm_replacement(
     remote: &Remote,
     context: &mut Context,
 ) -> Result<NodeChange, CliError> {
-    let change = NodeChange::ReplaceDisk { node: args.node, force: args.force };
+    let change = NodeChange::ReplaceDisk { node: args.node, force: args.allow_data_loss };
     send(remote, change.clone(), true, context).await?;
     let (cluster_dir, state) = existing(context, name)?;
     let names = state.node(args.node).map(|node| node.log_dir_names(state.log_dirs)).unwrap_or_default();
