@@ -4,7 +4,7 @@ use clap::Command;
 use clap::builder::{StyledStr, Styles};
 
 /// Headings in the list of commands, each with its first command. [`crate::commands::Command`] defines the order.
-const HEADINGS: [(&str, &str); 7] = [
+const TOP_HEADINGS: &[(&str, &str)] = &[
     ("Local cluster", "dev"),
     ("Everyday work", "topic"),
     ("Health", "pulse"),
@@ -12,6 +12,15 @@ const HEADINGS: [(&str, &str); 7] = [
     ("Security", "acl"),
     ("Automation and history", "wait"),
     ("Setup", "context"),
+];
+
+/// Headings in the list of the verbs of `kr dev`.
+const DEV_HEADINGS: &[(&str, &str)] = &[
+    ("Clusters", "up"),
+    ("Watching", "logs"),
+    ("Faults", "fault"),
+    ("Security", "acls"),
+    ("Apache Kafka", "export"),
 ];
 
 /// Stands for the blanks in an example while clap wraps the help.
@@ -41,11 +50,11 @@ pub(crate) fn titled(text: &str) -> StyledStr {
 /// Returns the text of clap's help or error.
 pub(crate) fn text(error: &clap::Error) -> String {
     let text = error.render().to_string().replace(NO_BREAK_SPACE, " ");
-    if !text.contains(&format!("\nCommands:\n  {} ", HEADINGS[0].1)) {
-        return text;
-    }
+    let starts_the_list =
+        |headings: &&[(&str, &str)]| text.contains(&format!("\nCommands:\n  {} ", headings[0].1));
+    let Some(headings) = [TOP_HEADINGS, DEV_HEADINGS].into_iter().find(starts_the_list) else { return text };
     // The headings are indented, so that all commands stay in the section `Commands:`, where scripts look for them.
-    HEADINGS.iter().fold(text, |text, (heading, first)| {
+    headings.iter().fold(text, |text, (heading, first)| {
         text.replacen(&format!("\n  {first} "), &format!("\n\n {heading}\n  {first} "), 1)
     })
 }

@@ -21,6 +21,7 @@ fn help_groups_the_commands_with_dev_first() {
         assert!(help.contains(start), "{start}\n{help}");
     }
     assert!(!kr(&["topic", "--help"]).stdout.contains("Everyday work"));
+    assert!(kr(&["dev", "--help"]).stdout.contains("\n\n Faults\n  fault "));
 }
 
 #[test]

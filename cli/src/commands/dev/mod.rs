@@ -63,36 +63,29 @@ pub enum DevCommand {
     Up(up::UpArgs),
     /// Stop a cluster and keep its data
     Down(down::DownArgs),
+    /// Run a command with a temporary cluster
+    Run(run::RunArgs),
     /// Show the state of a cluster and its nodes
     Status(status::StatusArgs),
     /// Print environment variables for clients of a cluster
     Env(env::EnvArgs),
-    /// Run a command with a temporary cluster
-    Run(run::RunArgs),
-    /// Show the logs of nodes
-    Logs(logs::LogsArgs),
-    /// Print the requests of clients as they happen
-    Trace(trace::TraceArgs),
-    /// List clients with their rates and their common mistakes
-    Clients(clients::ClientsArgs),
-    /// Show the ACLs that clients needed on a cluster with --learn-acls
-    Acls(acls::AclsArgs),
-    /// Add a user with its credentials and client files to a secured cluster
-    AddUser(add_user::AddUserArgs),
-    /// Replace the certificate of the brokers without a restart
-    Renew(renew::RenewArgs),
-    /// Write a cluster for Apache Kafka: as properties, a Compose file or Strimzi resources
-    Export(export::ExportArgs),
-    /// Start a cluster on copies of Apache Kafka's log directories
-    Import(import::ImportArgs),
+    /// List local clusters
+    List,
     /// Add and remove nodes of a running cluster, or replace their disks
     #[command(subcommand)]
     Node(node::NodeCommand),
     /// Save the state of a cluster, and start clusters from it
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
-    /// List local clusters
-    List,
+    /// Show the logs of nodes
+    Logs(logs::LogsArgs),
+    /// Print the requests of clients as they happen
+    Trace(trace::TraceArgs),
+    /// List clients with their rates and their common mistakes
+    Clients(clients::ClientsArgs),
+    /// Inject errors, delays and lost responses into requests
+    #[command(subcommand)]
+    Fault(rules::RuleCommand),
     /// Kill nodes without a clean shutdown
     Kill(FaultArgs),
     /// Shut nodes down cleanly
@@ -115,11 +108,18 @@ pub enum DevCommand {
     FailDisk(degrade::DiskArgs),
     /// Force groups to rebalance
     Rebalance(rebalance::RebalanceArgs),
-    /// Inject errors, delays and lost responses into requests
-    #[command(subcommand)]
-    Fault(rules::RuleCommand),
     /// Undo all faults: restore links and disks, resume and start nodes, remove fault rules
     Heal(partition::HealArgs),
+    /// Show the ACLs that clients needed on a cluster with --learn-acls
+    Acls(acls::AclsArgs),
+    /// Add a user with its credentials and client files to a secured cluster
+    AddUser(add_user::AddUserArgs),
+    /// Replace the certificate of the brokers without a restart
+    Renew(renew::RenewArgs),
+    /// Write a cluster for Apache Kafka: as properties, a Compose file or Strimzi resources
+    Export(export::ExportArgs),
+    /// Start a cluster on copies of Apache Kafka's log directories
+    Import(import::ImportArgs),
     /// Runs the cluster that `up -d` starts
     #[command(hide = true)]
     Supervise(NameArgs),
