@@ -204,13 +204,19 @@ impl Context {
                 self.resolved_options(&self.config.without_need_of_brokers())?
             }
         };
-        let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
-        for warning in self.config.add_registry(&mut options, &mut lookup)? {
-            self.note(&format!("warning: {warning}"));
-        }
+        self.add_registry(&mut options)?;
         let guard = Arc::new(Guard::strict(self.config.safety.read_only));
         self.registry = Registry::new(&Options { guard, deadline: self.deadline.clone(), ..options })?;
         Ok(self.registry.clone())
+    }
+
+    /// Adds the settings of the schema registry to client options, and prints warnings.
+    pub fn add_registry(&mut self, options: &mut Options) -> Result<(), CliError> {
+        let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
+        for warning in self.config.add_registry(options, &mut lookup)? {
+            self.note(&format!("warning: {warning}"));
+        }
+        Ok(())
     }
 
     /// Like [`Context::registry`], for a command that cannot work without one.

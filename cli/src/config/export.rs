@@ -3,6 +3,7 @@
 //! The formats differ in the representation of credentials (JAAS, or user and password) and in the location of
 //! certificates.
 
+use kr_client::options::registry::{BasicSource, BearerSource, RegistryOptions, RegistryUrl};
 use kr_client::options::secret::redact;
 use kr_client::options::security::{MaterialLocation, OauthOptions};
 use kr_client::options::{Options, aws, jaas};
@@ -53,7 +54,55 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             }
         }
     }
+    match format {
+        _ if options.registry.urls.is_empty() => {}
+        ExportFormat::Java => java_registry(&mut page, &options.registry),
+        ExportFormat::Librdkafka => {
+            page.comment("the schema registry is not exported: librdkafka has no properties for it")
+        }
+    }
     page.text
+}
+
+/// Writes the registry's own settings. Java needs the source of credentials even where `kr` derives it.
+fn java_registry(page: &mut Page, registry: &RegistryOptions) {
+    let with_login = |url: &RegistryUrl| match &url.login {
+        Some(login) => url.to_string().replacen("://", &format!("://{}@", login.expose()), 1),
+        None => url.to_string(),
+    };
+    let urls: Vec<String> = registry.urls.iter().map(with_login).collect();
+    page.plain("schema.registry.url", &urls.join(","));
+    let oauth = &registry.oauth;
+    let basic = match registry.basic_source {
+        Some(BasicSource::SaslInherit) => Some("SASL_INHERIT"),
+        _ => registry.user_info.is_some().then_some("USER_INFO"),
+    };
+    let bearer = match registry.bearer_source {
+        Some(BearerSource::SaslInherit) => Some("SASL_OAUTHBEARER_INHERIT"),
+        None | Some(BearerSource::StaticToken) if oauth.token.is_some() => Some("STATIC_TOKEN"),
+        _ => oauth.endpoint.is_some().then_some("OAUTHBEARER"),
+    };
+    for (key, value) in [
+        ("basic.auth.credentials.source", basic),
+        ("bearer.auth.credentials.source", bearer),
+        ("bearer.auth.issuer.endpoint.url", oauth.endpoint.as_deref()),
+        ("bearer.auth.client.id", oauth.client_id.as_deref()),
+        ("bearer.auth.scope", oauth.scope.as_deref()),
+        ("bearer.auth.logical.cluster", registry.logical_cluster.as_deref()),
+        ("bearer.auth.identity.pool.id", registry.identity_pool.as_deref()),
+    ] {
+        value.into_iter().for_each(|value| page.plain(key, value));
+    }
+    for (key, value) in [
+        ("basic.auth.user.info", &registry.user_info),
+        ("bearer.auth.token", &oauth.token),
+        ("bearer.auth.client.secret", &oauth.client_secret),
+    ] {
+        value.iter().for_each(|value| page.secret(key, value.expose()));
+    }
+    if registry.urls.iter().any(RegistryUrl::is_tls) {
+        page.comment("TLS settings for the schema registry are not exported; Java reads them from schema.registry.ssl.*");
+    }
 }
 
 struct Page {

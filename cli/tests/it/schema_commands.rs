@@ -269,3 +269,16 @@ fn settings_of_the_registry_concern_only_commands_that_use_it() {
         "http://127.0.0.1:1 is unreachable",
     );
 }
+
+#[test]
+fn context_stores_and_exports_its_registry_without_the_secret() {
+    let project = Project::new();
+    project.write("login", "ann:geheim\n");
+    project.expect(
+        "context add new -b a:1 --schema-registry-url http://r -X basic.auth.user.info=file:~/login",
+        0,
+        "added",
+    );
+    let exported = "schema.registry.url=http://r\nbasic.auth.credentials.source=USER_INFO\n# basic.auth.user.info is a secret";
+    project.expect("context export new --as java", 0, exported);
+}

@@ -31,7 +31,8 @@ pub struct ExportArgs {
 /// Exports a context.
 pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::choose(args.name.as_deref(), context)?;
-    let options = context.client_options()?;
+    let mut options = context.client_options()?;
+    context.add_registry(&mut options)?;
     let text = write(&options, args.format, args.out.is_some());
     let Some(file) = &args.out else {
         context.io.print(text)?;
