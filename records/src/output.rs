@@ -136,13 +136,17 @@ pub enum BatchStop {
     Schema((RecordField, SchemaId)),
 }
 
-/// Printed records with a key or value that could not be decoded.
+/// Printed records with a key or value that was not decoded.
 #[derive(Debug, Default)]
 pub struct Undecoded {
-    /// Number of records.
+    /// Number of records with a failure.
     pub count: u64,
     /// Position of the first one, and the reason.
     pub first: String,
+    /// Number of other values that were printed as they are stored.
+    pub stored_values: u64,
+    /// True if a value was decoded.
+    pub has_decoded_value: bool,
 }
 
 /// Text of the selected records, and their counts.
@@ -281,6 +285,8 @@ impl RecordOutput {
                     format!("the {field} at offset {offset} of {topic}-{partition}: {reason}");
             }
         }
+        self.undecoded.has_decoded_value |= decoded.value.json().is_some();
+        self.undecoded.stored_values += u64::from(record.value.is_some() && decoded.value.text().is_none());
         match &self.layout {
             RecordLayout::Format(writer) => {
                 writer.write(&mut self.text, Subject { record, decoded, marks, count })

@@ -1,7 +1,8 @@
 //! Encodes the JSON keys and values of `kr produce`. It only reads from the registry.
 //!
 //! The schema of a field is the first of these: the one on the command line, the one that its JSON line names, and with
-//! `--encode` the latest of its topic. Null keys and tombstones stay null.
+//! `--encode` the latest of its topic. A line may come from another registry, so with `--encode` its id counts only if the subject
+//! of the topic has that schema or does not exist. Null keys and tombstones stay null.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -111,7 +112,7 @@ pub enum EncodeError {
 #[derive(Debug, Default)]
 pub struct RecordEncoder {
     options: EncoderOptions,
-    by_id: BTreeMap<SchemaId, NamedSchema>,
+    by_id: BTreeMap<(RecordField, Arc<str>, SchemaId), NamedSchema>,
     by_topic: Fields<BTreeMap<Arc<str>, Option<NamedSchema>>>,
 }
 
@@ -211,18 +212,40 @@ impl RecordEncoder {
             (Some(FieldMark::Undecoded), _) => Ok(None),
             (Some(FieldMark::Decoded { id: None, .. }), OfLine) => Err(EncodeError::NoSchema(field)),
             (Some(FieldMark::Decoded { id: Some(id), .. }), OfLine | OfTopic) => {
-                if let Some(named) = self.by_id.get(id) {
-                    return Ok(Some(named.clone()));
+                let key = (field, Arc::clone(topic), *id);
+                if !self.by_id.contains_key(&key) {
+                    let named = self.of_line(topic, field, *id).await?;
+                    self.by_id.insert(key.clone(), named);
                 }
-                let registry = self.options.registry.as_ref().ok_or(EncodeError::NoRegistry(field))?;
-                let named = NamedSchema::of_id(registry, *id).await?;
-                self.by_id.insert(*id, named.clone());
-                Ok(Some(named))
+                Ok(self.by_id.get(&key).cloned())
             }
             (Some(FieldMark::Decoded { id, .. }), File(file)) if self.options.registry.is_none() => {
                 Ok(Some(NamedSchema { schema: Arc::clone(&file.schema), id: *id, guid: None }))
             }
             _ => self.selected(topic, field).await,
+        }
+    }
+
+    /// Loads the schema for a line that names an id.
+    async fn of_line(
+        &self,
+        topic: &str,
+        field: RecordField,
+        id: SchemaId,
+    ) -> Result<NamedSchema, EncodeError> {
+        let registry = self.options.registry.as_ref().ok_or(EncodeError::NoRegistry(field))?;
+        let (subject, named) = (field.subject(topic), NamedSchema::of_id(registry, id).await);
+        let is_final = match &named {
+            _ if !matches!(self.options.rules[field].schema, SchemaChoice::OfTopic) => true,
+            Ok(named) => registry.find(&subject, &named.schema).await?.is_some(),
+            Err(error) => !error.is_not_found(),
+        };
+        if is_final {
+            return Ok(named?);
+        }
+        match NamedSchema::of_subject(registry, &subject, Version::Latest).await {
+            Err(error) if error.is_not_found() => Ok(named?),
+            latest => Ok(latest?),
         }
     }
 

@@ -73,7 +73,7 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
     let from = browser.from.as_ref().map(|(text, _)| format!("from {text}"));
     let uncommitted =
         (request.isolation == IsolationLevel::ReadUncommitted).then(|| "with uncommitted".to_owned());
-    let raw = request.is_raw.then(|| "not decoded".to_owned());
+    let raw = request.is_raw.then(|| "as stored".to_owned());
     for condition in [from, uncommitted, raw, query].into_iter().flatten() {
         pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }

@@ -65,6 +65,10 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
             (counted(undecoded.count, "record"), if undecoded.count > 1 { ", first" } else { ":" });
         context.warn(&format!("warning: cannot decode {count}{first} {}", undecoded.first));
     }
+    if undecoded.has_decoded_value && undecoded.stored_values > 0 {
+        let count = counted(undecoded.stored_values, "value");
+        context.warn(&format!("warning: {count} without a schema id could not be decoded"));
+    }
     let is_surprising = context.io.stdout_is_terminal || args.condition.is_some();
     if output.decoder.has_skipped_frames() && is_surprising && !args.raw {
         context.note(if context.config.has_registry() {

@@ -167,6 +167,25 @@ fn json_lines_of_a_topic_with_several_schemas_are_copied_unchanged() {
 }
 
 #[test]
+fn encode_replaces_only_the_ids_that_the_subject_of_the_topic_lacks() {
+    let newer = ORDER.replace("]}", r#",{"name":"n","type":"int","default":3}]}"#);
+    let (shop, _registry) = shop(&[
+        ("u-value", Format::Avro, ORDER),
+        ("u-value", Format::Avro, &newer),
+        ("other", Format::Json, "{}"),
+    ]);
+    let line = |id| format!("{{\"value\":{{\"json\":{{\"id\":1}},\"schema\":{{\"id\":{id}}}}}}}\n");
+    shop.write(&[1, 3, 99].map(line).concat(), "produce u -p 0 -J --encode");
+    assert_eq!(shop.read("consume u -f %v{hex},").stdout, "000000000102,00000000020206,00000000020206,");
+    shop.write(&line(1), "produce copy -J --encode");
+    shop.store(&[(b"", b"text")]);
+    assert_eq!(
+        shop.read("consume u --decode").stderr,
+        "warning: 1 value without a schema id could not be decoded\n"
+    );
+}
+
+#[test]
 fn key_with_a_schema_is_found_by_its_text_in_any_partition() {
     let (shop, _registry) = shop(&[("u-value", Format::Avro, ORDER), ("u-key", Format::Avro, r#""string""#)]);
     for partition in 0..2 {
