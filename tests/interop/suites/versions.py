@@ -12,6 +12,7 @@ SHORT = "KR_INTEROP_SHORT" in os.environ
 
 CLIENTS: dict[str, list[str]] = {name: releases[:1] if SHORT else releases for name, releases in _TABLES["clients"].items()}
 COMPANIONS: dict[str, list[str]] = _TABLES["companions"]
+SERIALIZERS: dict[str, list[str]] = _TABLES["serializers"]
 # Apache Kafka versions whose clients and tools run against `kr dev`, and whose brokers `kr` runs against.
 TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
