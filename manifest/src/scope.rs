@@ -34,9 +34,10 @@ impl Scope {
         any(&self.included) && !any(&self.excepted)
     }
 
-    /// Returns true if the object may be deleted.
+    /// Returns true if the object may be deleted. Without `_schemas`, no record with a schema could be read any more.
     pub fn may_prune(&self, object: &Object) -> bool {
-        !matches!(object, Object::Topic(name) if is_reserved_topic(name)) && self.contains(object)
+        !matches!(object, Object::Topic(name) if is_reserved_topic(name) || name == "_schemas")
+            && self.contains(object)
     }
 
     /// Adds the scope of another file. The exceptions of each apply to both.
@@ -121,7 +122,7 @@ mod tests {
 
     #[test]
     fn reserved_topics_are_never_pruned() {
-        assert!(Scope::all().may_prune(&Object::Topic("_schemas".to_owned())));
         assert!(!Scope::all().may_prune(&Object::Topic("__remote_log_metadata".to_owned())));
+        assert!(!Scope::all().may_prune(&Object::Topic("_schemas".to_owned())));
     }
 }
