@@ -1,35 +1,35 @@
 //! Errors of the REST API, with the codes of Confluent's registry.
 
-use serde_json::json;
+use kr_registry::api::{ErrorBody, code};
 
 /// Value of `error_code`. Its first three digits are the HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Code(pub(crate) u16);
+pub(crate) struct Code(pub(crate) i32);
 
 impl Code {
     pub(crate) const BAD_REQUEST: Self = Self(400);
     pub(crate) const UNAUTHORIZED: Self = Self(401);
-    pub(crate) const UNKNOWN_PATH: Self = Self(404);
+    pub(crate) const UNKNOWN_PATH: Self = Self(code::UNKNOWN_PATH);
     pub(crate) const WRONG_METHOD: Self = Self(405);
     pub(crate) const INCOMPATIBLE: Self = Self(409);
     pub(crate) const WRONG_MEDIA_TYPE: Self = Self(415);
     pub(crate) const INTERNAL: Self = Self(500);
     pub(crate) const UNAVAILABLE: Self = Self(503);
-    pub(crate) const SUBJECT_NOT_FOUND: Self = Self(40401);
-    pub(crate) const VERSION_NOT_FOUND: Self = Self(40402);
-    pub(crate) const SCHEMA_NOT_FOUND: Self = Self(40403);
+    pub(crate) const SUBJECT_NOT_FOUND: Self = Self(code::SUBJECT_NOT_FOUND);
+    pub(crate) const VERSION_NOT_FOUND: Self = Self(code::VERSION_NOT_FOUND);
+    pub(crate) const SCHEMA_NOT_FOUND: Self = Self(code::SCHEMA_NOT_FOUND);
     pub(crate) const SUBJECT_SOFT_DELETED: Self = Self(40404);
     pub(crate) const SUBJECT_NOT_SOFT_DELETED: Self = Self(40405);
     pub(crate) const VERSION_SOFT_DELETED: Self = Self(40406);
     pub(crate) const VERSION_NOT_SOFT_DELETED: Self = Self(40407);
-    pub(crate) const NO_SUBJECT_LEVEL: Self = Self(40408);
+    pub(crate) const NO_SUBJECT_LEVEL: Self = Self(code::LEVEL_NOT_FOUND);
     pub(crate) const NO_SUBJECT_MODE: Self = Self(40409);
     pub(crate) const INVALID_SCHEMA: Self = Self(42201);
     pub(crate) const INVALID_VERSION: Self = Self(42202);
     pub(crate) const INVALID_LEVEL: Self = Self(42203);
     pub(crate) const INVALID_MODE: Self = Self(42204);
     pub(crate) const NOT_PERMITTED: Self = Self(42205);
-    pub(crate) const STILL_REFERENCED: Self = Self(42206);
+    pub(crate) const STILL_REFERENCED: Self = Self(code::STILL_REFERENCED);
     pub(crate) const INVALID_SUBJECT: Self = Self(42208);
     pub(crate) const TOO_LARGE: Self = Self(42209);
     pub(crate) const STORE_FAILED: Self = Self(50001);
@@ -37,7 +37,7 @@ impl Code {
 
     /// Returns the HTTP status.
     pub(crate) fn status(self) -> u16 {
-        if self.0 < 1000 { self.0 } else { self.0 / 100 }
+        (if self.0 < 1000 { self.0 } else { self.0 / 100 }) as u16
     }
 
     /// Creates an error with this code.
@@ -65,6 +65,6 @@ impl ApiError {
 
     /// Returns the body of the response.
     pub(crate) fn body(&self) -> String {
-        json!({ "error_code": self.code.0, "message": self.message }).to_string()
+        serde_json::json!(ErrorBody { error_code: self.code.0, message: self.message.clone() }).to_string()
     }
 }

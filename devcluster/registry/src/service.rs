@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use hyper::header::{HeaderValue, WWW_AUTHENTICATE};
 use kr_client::Options;
+use kr_registry::api::MEDIA_TYPE;
 use kr_schema::limits::MAX_SCHEMA_BYTES;
 use kr_text::duration::show_duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::api::{self, Decision, MEDIA_TYPES};
+use crate::api::{self, Decision};
 use crate::error::{ApiError, Code};
 use crate::http::{self, Limits, Request, Response, ServerConfig, StatusCode};
 use crate::login::{Login, Session};
@@ -225,19 +226,19 @@ impl http::Service for Server {
             requests.lock().unwrap_or_else(PoisonError::into_inner).push(line);
         }
         match self.0.handle(session, request).await {
-            Ok(answer) => http::response(StatusCode::OK, MEDIA_TYPES[0], answer),
+            Ok(answer) => http::response(StatusCode::OK, MEDIA_TYPE, answer),
             Err(error) => failure(&error),
         }
     }
 
     fn refusal(&self, status: StatusCode, reason: &str) -> Response {
-        failure(&Code(status.as_u16()).because(reason))
+        failure(&Code(status.as_u16().into()).because(reason))
     }
 }
 
 fn failure(error: &ApiError) -> Response {
     let status = StatusCode::from_u16(error.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = http::response(status, MEDIA_TYPES[0], error.body());
+    let mut response = http::response(status, MEDIA_TYPE, error.body());
     if status == StatusCode::UNAUTHORIZED {
         response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"kr dev\""));
     }

@@ -1,6 +1,7 @@
 //! Input and result of a handler: subject, version, parameters and body of a request, and its records and answer.
 
 use hyper::header::CONTENT_TYPE;
+use kr_registry::api::MEDIA_TYPE;
 use percent_encoding::percent_decode_str;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -11,13 +12,9 @@ use crate::http::Request;
 use crate::record::{Mode, Record};
 use crate::state::{State, Version};
 
-/// Media type of all answers, followed by the others that a request may have.
-pub(crate) const MEDIA_TYPES: [&str; 4] = [
-    "application/vnd.schemaregistry.v1+json",
-    "application/vnd.schemaregistry+json",
-    "application/json",
-    "application/octet-stream",
-];
+/// Media types that a request may have.
+const MEDIA_TYPES: [&str; 4] =
+    [MEDIA_TYPE, "application/vnd.schemaregistry+json", "application/json", "application/octet-stream"];
 
 /// Names that Confluent's registry keeps for itself.
 const RESERVED_SUBJECTS: [&str; 2] = ["__GLOBAL", "__EMPTY"];
@@ -154,7 +151,7 @@ impl<'a> Call<'a> {
         if let Some(header) = self.request.headers().get(CONTENT_TYPE) {
             let named = header.to_str().unwrap_or_default().split(';').next().unwrap_or_default().trim();
             if !MEDIA_TYPES.iter().any(|known| known.eq_ignore_ascii_case(named)) {
-                let message = format!("the body is {named:?}; send it with Content-Type: {}", MEDIA_TYPES[0]);
+                let message = format!("the body is {named:?}; send it with Content-Type: {MEDIA_TYPE}");
                 return Err(Code::WRONG_MEDIA_TYPE.because(message));
             }
         }

@@ -12,8 +12,8 @@ mod tests;
 use hyper::Method;
 use serde_json::json;
 
+pub(crate) use self::call::Decision;
 use self::call::{Call, Decided};
-pub(crate) use self::call::{Decision, MEDIA_TYPES};
 use crate::error::{ApiError, Code};
 use crate::http::Request;
 use crate::record::Record;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kr_registry::api::VersionName;
 use serde_json::json;
 
 use super::call::{Call, Decided, Decision};
@@ -83,7 +84,10 @@ pub(super) fn subjects_of_id(call: &Call<'_>) -> Decided {
 pub(super) fn versions_of_id(call: &Call<'_>) -> Decided {
     let selected = with_id(call)?.into_iter().filter(|version| call.selects(version.is_live()));
     call.page(
-        selected.map(|found| json!({ "subject": found.record.subject, "version": found.record.version })),
+        selected.map(|found| VersionName {
+            subject: found.record.subject.clone(),
+            version: found.record.version,
+        }),
     )
 }
 

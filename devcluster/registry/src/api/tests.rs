@@ -16,7 +16,7 @@ struct Machine {
 
 impl Machine {
     /// Sends a request such as `GET /subjects`. Returns the answer, or the error code.
-    fn send(&mut self, line: &str, body: Value) -> Result<Value, u16> {
+    fn send(&mut self, line: &str, body: Value) -> Result<Value, i32> {
         let (method, path) = line.split_once(' ').unwrap();
         let request =
             hyper::Request::builder().method(method).uri(path).body(body.to_string().into()).unwrap();
@@ -27,17 +27,17 @@ impl Machine {
         Ok(serde_json::from_str(&decision.answer).unwrap_or(Value::String(decision.answer)))
     }
 
-    fn ask(&mut self, line: &str) -> Result<Value, u16> {
+    fn ask(&mut self, line: &str) -> Result<Value, i32> {
         self.send(line, Value::Null)
     }
 
     /// Registers a schema, and returns its id and version.
-    fn register(&mut self, subject: &str, body: Value) -> Result<(i64, i64), u16> {
+    fn register(&mut self, subject: &str, body: Value) -> Result<(i64, i64), i32> {
         let answer = self.send(&format!("POST /subjects/{subject}/versions"), body)?;
         Ok((answer["id"].as_i64().unwrap(), answer["version"].as_i64().unwrap()))
     }
 
-    fn set_mode(&mut self, path: &str, mode: &str) -> Result<Value, u16> {
+    fn set_mode(&mut self, path: &str, mode: &str) -> Result<Value, i32> {
         self.send(&format!("PUT {path}"), json!({ "mode": mode }))
     }
 
