@@ -24,6 +24,8 @@ mod rehearse;
 mod run;
 #[path = "dev/running.rs"]
 mod running;
+#[path = "dev/schema_registry.rs"]
+mod schema_registry;
 #[path = "dev/secure.rs"]
 mod secure;
 #[path = "dev/selection.rs"]
