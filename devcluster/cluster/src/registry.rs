@@ -103,7 +103,7 @@ pub fn registry_variables(
     if state.secure.is_none() {
         let path = cluster_dir.dir().join(CLIENT_FILE);
         let content = format!("bootstrap.servers={}\nschema.registry.url={url}\n", state.bootstrap());
-        if std::fs::read_to_string(&path).ok().as_ref() != Some(&content) {
+        if !std::fs::read(&path).is_ok_and(|known| known == content.as_bytes()) {
             write_private_unsynced(&path, &content)
                 .map_err(|source| UpError::disk("write", &path, source))?;
         }
