@@ -113,8 +113,10 @@ impl Raft {
         let Some(voter) = self.own_entry_if_outdated().filter(|_| self.calls.is_ready(leader)) else {
             return;
         };
+        // The leader would refuse while the current voters are not committed.
+        let is_settled = self.are_voters_committed();
         let State::Follower(follower) = &mut self.state else { return };
-        if !follower.has_fetched || follower.next_update > self.now.mono {
+        if !is_settled || !follower.has_fetched || follower.next_update > self.now.mono {
             return;
         }
         follower.next_update = self.now.mono + self.config.timers.fetch_timeout;

@@ -103,7 +103,7 @@ impl Sim {
     /// Replaces a disk, or sends a random change to every node that considers itself the leader.
     pub(super) fn operate(&mut self) -> Result<(), String> {
         let target = 1 + self.below(self.machines.len() as u64) as i32;
-        let choice = self.below(12);
+        let choice = self.below(24);
         if choice == 0 {
             self.replace_disk(target);
             return Ok(());
@@ -118,8 +118,10 @@ impl Sim {
             let (replica, request) = if voters.kraft_version() == 0 {
                 self.turn(node, |machine, now| machine.handle(Event::Upgrade, &[], now))?;
                 continue;
-            } else if choice > 3 {
+            } else if !voters.contains(recorded.id) || choice == 1 {
                 (current, add_voter(current))
+            } else if choice > 12 && voters.is_voter(current) {
+                continue;
             } else if self.changes.keeps_majority(&voters.without(recorded.id), None) {
                 (recorded, remove_voter(recorded))
             } else {

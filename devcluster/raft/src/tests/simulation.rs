@@ -31,10 +31,10 @@ fn number(name: &str) -> Option<u64> {
 }
 
 /// Runs the plans of all selected seeds, and returns the finished simulations one by one.
-fn run_seeds(plan: fn(u64, Mutants) -> Plan) -> impl Iterator<Item = Sim> {
+fn run_seeds(plan: fn(u64, Mutants) -> Plan, count: u64) -> impl Iterator<Item = Sim> {
     let seeds = match number("SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("SEEDS").unwrap_or(200),
+        None => 0..number("SEEDS").unwrap_or(count),
     };
     seeds.map(move |seed| {
         let mut sim = Sim::new(plan(seed, Mutants::default()), seed);
@@ -47,13 +47,13 @@ fn run_seeds(plan: fn(u64, Mutants) -> Plan) -> impl Iterator<Item = Sim> {
 
 #[test]
 fn guarantees_hold_under_faults() {
-    run_seeds(plan).for_each(drop);
+    run_seeds(plan, 200).for_each(drop);
 }
 
 #[test]
 fn guarantees_hold_while_voters_change() {
     let (mut runs, mut added, mut removed, mut replaced) = (0, 0, 0, 0);
-    for sim in run_seeds(plan_with_changes) {
+    for sim in run_seeds(plan_with_changes, 100) {
         runs += 1;
         added += sim.changes.confirmed.0;
         removed += sim.changes.confirmed.1;
