@@ -313,6 +313,7 @@ fn controller_requests(key: m::ApiKey, version: i16) -> Vec<RequestKind> {
                     .with_include_topology_description(version >= 1),
             )
         }
+        m::ApiKey::UpdateRaftVoter => RequestKind::UpdateRaftVoter(m::UpdateRaftVoterRequest::default()),
         m::ApiKey::Vote => RequestKind::Vote(m::VoteRequest::default()),
         m::ApiKey::BeginQuorumEpoch => {
             RequestKind::BeginQuorumEpoch(m::BeginQuorumEpochRequest::default().with_cluster_id(None))

@@ -11,3 +11,4 @@ mod recovery;
 mod registering;
 mod secured;
 mod throttles;
+mod voters;
