@@ -77,10 +77,12 @@ fn active_controller(bench: &Bench) -> Option<i32> {
 fn only_a_running_controller_with_the_requested_port_and_directory_is_added() {
     let mut bench = Bench::start_with(two_voters);
     assert_eq!(bench.node(3).status().quorum.state, "observer");
+    // Gives the controllers time to register, on the simulated clock.
+    bench.run_for(Duration::from_secs(1));
     let mut wrong_port = addition(3);
     wrong_port.listeners[0].port += 1;
     for (request, expected) in [
-        (wrong_port, ErrorCode::REQUEST_TIMED_OUT),
+        (wrong_port, ErrorCode::INVALID_REQUEST),
         (addition(4), ErrorCode::REQUEST_TIMED_OUT),
         (addition(3).with_voter_directory_id(directory(9)), ErrorCode::REQUEST_TIMED_OUT),
         (addition(3).with_voter_directory_id(Uuid::nil()), ErrorCode::INVALID_REQUEST),

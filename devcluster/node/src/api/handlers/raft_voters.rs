@@ -58,17 +58,16 @@ fn registered_voter(image: &Image, request: &AddRaftVoterRequest) -> Result<Vote
         let message = format!("the request has no address of the listener {CONTROLLER_LISTENER}");
         return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
     };
-    let unreachable = |message: String| VoterChangeError::new(Refusal::RequestTimedOut, message);
     let registered = image.controller(id).and_then(|controller| {
         Some((controller, controller.endpoints.iter().find(|endpoint| endpoint.name == CONTROLLER_LISTENER)?))
     });
-    let (controller, endpoint) =
-        registered.ok_or_else(|| unreachable(format!("node {id} is not running as a controller")))?;
+    // A controller that has just started registers soon, so the client may try again.
+    let (controller, endpoint) = registered.ok_or_else(|| {
+        VoterChangeError::new(Refusal::RequestTimedOut, format!("node {id} is not running as a controller"))
+    })?;
     if endpoint.port != requested.port {
-        return Err(unreachable(format!(
-            "controller {id} listens on port {}, not {}",
-            endpoint.port, requested.port
-        )));
+        let message = format!("controller {id} listens on port {}, not {}", endpoint.port, requested.port);
+        return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
     }
     Ok(Voter {
         directory: directory(request.voter_directory_id),
