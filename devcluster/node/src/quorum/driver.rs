@@ -62,18 +62,7 @@ impl QuorumDriver<'_> {
                 }
             }
             Out::ReplyFetchSnapshot { id, response, max_bytes } => {
-                let max = usize::try_from(max_bytes).unwrap_or(0);
-                match self.quorum.store.read_snapshot(response.snapshot, response.position, max) {
-                    Ok(bytes) => {
-                        let response = kr_raft::Response::FetchSnapshot(response);
-                        if let Some(response) = raft_messages::response(&response, bytes) {
-                            self.env.respond(Token(id.0), response);
-                        }
-                    }
-                    Err(error) => {
-                        self.env.fatal(format!("cannot read snapshot {}: {error}", response.snapshot))
-                    }
-                }
+                self.reply_snapshot(id, response, max_bytes)
             }
             Out::AppendLeaderChange { epoch, offset, leader, voters, granting, voter_set } => {
                 let records = [leader_change(leader, &voters, &granting)];
@@ -115,6 +104,19 @@ impl QuorumDriver<'_> {
             }
             Out::Stopped => self.quorum.changes.push_back(QuorumChange::Stopped),
             Out::Fatal { reason } => self.env.fatal(reason),
+        }
+    }
+
+    fn reply_snapshot(&mut self, id: RequestId, response: kr_raft::FetchSnapshotResponse, max_bytes: i32) {
+        let max = usize::try_from(max_bytes).unwrap_or(0);
+        match self.quorum.store.read_snapshot(response.snapshot, response.position, max) {
+            Ok(bytes) => {
+                let response = kr_raft::Response::FetchSnapshot(response);
+                if let Some(response) = raft_messages::response(&response, bytes) {
+                    self.env.respond(Token(id.0), response);
+                }
+            }
+            Err(error) => self.env.fatal(format!("cannot read snapshot {}: {error}", response.snapshot)),
         }
     }
 
