@@ -144,7 +144,9 @@ fn aggregate(message: &DynamicMessage) -> String {
     let mut parts = Vec::new();
     let mut extensions = message.clone();
     for (field, value) in extensions.take_fields() {
-        let (name, kind) = (field.name(), field.kind());
+        let kind = field.kind();
+        // The text format calls a group by the name of its type.
+        let name = kind.as_message().filter(|_| field.is_group()).map_or(field.name(), |group| group.name());
         match (&value, kind.as_message()) {
             (Value::Map(map), Some(entry)) => {
                 let (key_kind, value_kind) =

@@ -89,6 +89,15 @@ fn text_survives_printing_and_the_serialized_form() {
 }
 
 #[test]
+fn option_with_a_group_is_printed_so_that_it_compiles() {
+    let schema = parse(
+        "import 'google/protobuf/descriptor.proto'; message O { optional group Inner = 1 { optional int32 n = 2; } }
+         extend google.protobuf.FileOptions { optional O o = 5000; } option (o).inner.n = 7;",
+    );
+    assert!(parse(&schema.text()).text().contains("option (o) = { Inner: { n: 7 } };"));
+}
+
+#[test]
 fn normalizing_orders_fields_but_not_messages() {
     let normalized = |body| proto3(body).normalized_text();
     assert_eq!(
