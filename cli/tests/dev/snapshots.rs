@@ -52,6 +52,12 @@ fn restore_replace_and_delete_need_a_confirmation() {
     let user = User::new();
     let original = user.item(&words("dev up -d --port 0 --nodes 1 --topic orders:1:1"));
     user.produce("orders", 0..10);
+    user.done(&words("topic trim orders --to 4 --yes"));
+    user.done(&words("dev snapshot save running"));
+    let in_run =
+        [&words("dev run --snapshot running --")[..], &[env!("CARGO_BIN_EXE_kr"), "consume", "orders"]];
+    assert_eq!(user.done(&in_run.concat()).lines().count(), 6, "deleted records stay deleted");
+    user.done(&words("dev snapshot delete running --yes"));
     user.done(&["dev", "down"]);
     user.done(&words("dev snapshot save base"));
     user.done(&["dev", "up", "-d"]);
@@ -62,15 +68,15 @@ fn restore_replace_and_delete_need_a_confirmation() {
     assert!(user.fails(&words("dev up -d --snapshot base")).1.contains("kr dev snapshot restore base"));
     assert!(user.fails(&words("dev snapshot restore none --yes")).1.contains("no snapshot"));
     assert_eq!(user.fails(&words("dev snapshot save ../base")).0, 2);
-    assert_eq!(user.consume("orders").len(), 20);
+    assert_eq!(user.consume("orders").len(), 16);
 
     let restored = user.item(&words("dev snapshot restore base --yes"));
     for same in ["cluster_id", "bootstrap_servers"] {
         assert_eq!(restored[same], original[same], "{same}");
     }
-    assert_eq!(user.consume("orders"), (0..10).collect::<Vec<_>>());
+    assert_eq!(user.consume("orders"), (4..10).collect::<Vec<_>>());
     assert_eq!(user.done(&words("dev snapshot list -o name")), "base\n");
     user.done(&words("dev snapshot delete base --yes"));
     assert_eq!(user.done(&words("dev snapshot list -o name")), "");
-    assert_eq!(user.consume("orders").len(), 10);
+    assert_eq!(user.consume("orders").len(), 6);
 }

@@ -127,6 +127,8 @@ pub enum Event {
     FaultRulesRemoved,
     /// The time [`Node::next_deadline`](crate::Node::next_deadline) has been reached.
     Tick,
+    /// Write the checkpoints of all partitions now, because the files are about to be copied.
+    Checkpoint,
     /// Start a controlled shutdown, which ends with [`Output::Stopped`](crate::Output::Stopped). If this event is sent
     /// again, the node stops without waiting for the controller or for a new leader of the quorum.
     Shutdown,

@@ -126,6 +126,9 @@ impl Node {
                 self.with_broker(|broker| broker.replica_driver().cleaned(token, result));
             }
             Event::FaultRulesRemoved => self.env.held.release(&self.env.config.fault_rules, now.mono),
+            Event::Checkpoint => {
+                self.with_broker(|broker| broker.checkpoint());
+            }
             Event::Tick => self.continue_long_tasks(),
             Event::Shutdown => self.shut_down(),
         }

@@ -102,8 +102,13 @@ impl<S> NodeHandle<S> {
         self.control.set(Wanted::Running);
     }
 
-    /// Stops the node between two events, so that its files can be copied. Unlike a pause, only the caller can end it.
+    /// Makes the node write its checkpoints and stop, so that its files can be copied. Unlike a pause, only the caller
+    /// can end this.
     pub fn freeze(&self) -> Freeze {
+        // Records that were deleted since the last checkpoint would otherwise return in the copy.
+        if !self.is_paused() {
+            self.send(Event::Checkpoint);
+        }
         let ((confirm, confirmation), (end, ended)) = (oneshot::channel(), std::sync::mpsc::channel());
         let _ = self.sender.send(NodeMessage::Freeze(confirm, ended));
         // A paused node reads the message only when it is resumed.

@@ -79,6 +79,15 @@ impl BrokerDriver<'_> {
         self.broker.auto_create.tick(self.env, self.quorum);
     }
 
+    /// Writes the high watermarks, recovery points and log start offsets, unless logs are still being opened.
+    pub(crate) fn checkpoint(&mut self) {
+        if self.broker.is_serving {
+            let mut replicas = self.replica_driver();
+            replicas.checkpoint_high_watermarks();
+            replicas.checkpoint_recovery_points();
+        }
+    }
+
     /// Completes work that the changes of this turn made possible. Returns `true` if there was any.
     pub(crate) fn run(&mut self) -> bool {
         let mut moved = self.start_serving();

@@ -68,7 +68,7 @@ impl ReplicaDriver<'_> {
         has_fetched
     }
 
-    fn checkpoint_high_watermarks(&mut self) {
+    pub(crate) fn checkpoint_high_watermarks(&mut self) {
         self.write_checkpoints(layout::HIGH_WATERMARK_CHECKPOINT, |p| after_zero(p.high_watermark()));
     }
 
