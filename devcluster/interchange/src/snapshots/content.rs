@@ -7,8 +7,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
 use kr_metadata::ResourceType;
 use kr_wire::metadata_records::ConfigRecord;
+use kr_wire::time::Now;
 use serde::{Deserialize, Serialize};
 
+use super::recovery::close_logs;
 use crate::copy::{LogDir, Transfer, copy_log_dirs, write_file};
 use crate::detach::{DetachedLog, identify, machine_configs};
 use crate::error::InterchangeError;
@@ -142,9 +144,16 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
     })?;
     (state.has_dynamic_quorum, state.pid) = (log.has_dynamic_quorum, None);
     state.write(dir).map_err(InterchangeError::at("write", dir))?;
+    let saved_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
+    for path in state.brokers().flat_map(|node| node.log_dir_names(state.log_dirs)).map(|name| dir.join(name))
+    {
+        if path.exists() {
+            close_logs(&path, &LogDir::list(&path)?.partitions, Now { wall_ms: saved_ms, ..Now::default() })?;
+        }
+    }
     let info = SnapshotInfo {
         version: FORMAT,
-        saved_ms: SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64),
+        saved_ms,
         topics: log.image.topics().filter(|topic| !topic.name.starts_with("__")).count(),
         size_bytes: size(&state, dir)?,
         origin: origin.to_owned(),

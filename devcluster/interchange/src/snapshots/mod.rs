@@ -10,6 +10,7 @@
 //! because nodes append to their segments and truncate them.
 
 mod content;
+mod recovery;
 mod store;
 
 pub use self::content::{Snapshot, SnapshotInfo};
