@@ -287,7 +287,6 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
     let cluster_id = earlier.map_or_else(new_id, |earlier| earlier.cluster_id.clone());
     let authority_of = saved.authority_of.clone().unwrap_or_else(|| saved.cluster_id.clone());
     let template = State {
-        name: spec.name.clone(),
         authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
         cluster_id,
         is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
@@ -301,6 +300,7 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
     };
     let any_port = Spec { port: Some(0), ..spec.clone() };
     let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
+    plan.state.name.clone_from(&spec.name);
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
     let first =
         plan::first_port(if spec.port.is_some() { spec } else { &any_port }, brokers, &BTreeSet::new())?;

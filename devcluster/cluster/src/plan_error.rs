@@ -135,6 +135,21 @@ pub enum PlanError {
 }
 
 impl PlanError {
+    /// Returns true if an option would be valid for a new cluster.
+    pub fn is_about_existing_cluster(&self) -> bool {
+        matches!(
+            self,
+            Self::Shrink { .. }
+                | Self::LogDirs { .. }
+                | Self::Quorum { .. }
+                | Self::Port { .. }
+                | Self::Racks { .. }
+                | Self::SecureMode { .. }
+                | Self::Metadata { .. }
+                | Self::OnlyWhenNew { .. }
+        )
+    }
+
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
         match self {

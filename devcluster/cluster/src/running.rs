@@ -70,36 +70,38 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         let has = format!(" with profile {}", profile_name(state.profile));
         return refuse(format!("--profile {}", profile_name(profile)), has);
     }
-    if let Some((option, has)) = differing_first_option(spec, state).or_else(|| other_property(spec, state)) {
-        return refuse(option, has);
-    }
-    if let Some(choice) =
-        spec.registry.filter(|choice| choice.port(state.registry_port) != state.registry_port)
-    {
-        let has = state.registry_port.map(|port| format!(" with a schema registry on port {port}"));
-        let option = match choice {
+    let checks = [differing_first_option, other_property, other_registry, other_address, other_security];
+    checks.iter().find_map(|check| check(spec, state)).map_or(Ok(()), |(option, has)| refuse(option, has))
+}
+
+/// Returns the option for the schema registry if it does not match, and the current value.
+fn other_registry(spec: &Spec, state: &State) -> Option<(String, String)> {
+    let option =
+        match spec.registry.filter(|choice| choice.port(state.registry_port) != state.registry_port)? {
             RegistryChoice::Off => "--no-schema-registry".to_owned(),
             RegistryChoice::On => "--schema-registry".to_owned(),
             RegistryChoice::OnPort(port) => format!("--schema-registry={port}"),
         };
-        return refuse(option, has.unwrap_or_else(|| " without it".to_owned()));
-    }
+    let has = state.registry_port.map(|port| format!(" with a schema registry on port {port}"));
+    Some((option, has.unwrap_or_else(|| " without it".to_owned())))
+}
+
+/// Returns the first option for addresses that does not match, and the current value.
+fn other_address(spec: &Spec, state: &State) -> Option<(String, String)> {
     let beyond_localhost = |listen: Option<IpAddr>| listen.filter(|address| !is_localhost(*address));
     if let Some(listen) =
         spec.listen.filter(|_| beyond_localhost(spec.listen) != beyond_localhost(state.listen))
     {
         let has =
             beyond_localhost(state.listen).map_or_else(|| "localhost only".to_owned(), |has| has.to_string());
-        return refuse(format!("--listen {listen}"), format!(" and listens on {has}"));
+        return Some((format!("--listen {listen}"), format!(" and listens on {has}")));
     }
-    match &spec.advertise {
-        Some(advertise) if state.advertise.as_ref() != Some(advertise) => {
-            let has = state.advertise.as_ref();
-            let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" and advertises {has}"));
-            refuse(format!("--advertise {advertise}"), has)
-        }
-        _ => other_security(spec, state).map_or(Ok(()), |(option, has)| refuse(option, has)),
-    }
+    let advertise = spec.advertise.as_ref().filter(|_| spec.advertise != state.advertise)?;
+    let has = state
+        .advertise
+        .as_ref()
+        .map_or_else(|| " without it".to_owned(), |has| format!(" and advertises {has}"));
+    Some((format!("--advertise {advertise}"), has))
 }
 
 /// Returns the first option for ids or feature levels that does not match a cluster, and the current value. These options

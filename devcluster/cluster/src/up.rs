@@ -10,6 +10,7 @@ use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 use kr_node::{Listeners, Seed};
 use kr_server::FlushPool;
+use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
 
 use crate::cluster::{self, Cluster, End, Inner};
@@ -228,10 +229,7 @@ pub(crate) async fn start(
     let settings = secure::prepare(&cluster_dir, &state)?;
     let listeners = properties::listeners(&settings.properties)?;
     check_stores(&listeners)?;
-    state.pid = Some(std::process::id());
-    state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
-    let path = cluster_dir.control_socket();
-    let socket = control::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))?;
+    let socket = publish(&cluster_dir, &mut state)?;
 
     let (commands, inbox) = mpsc::channel(COMMANDS);
     let (notices, _) = broadcast::channel(NOTICES);
@@ -278,11 +276,24 @@ pub(crate) async fn start(
         replication,
         reshaping: tokio::sync::Mutex::default(),
     });
-    tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
-    tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
-    #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    tokio::spawn(crate::heap::trim_when_idle(Arc::downgrade(&inner)));
+    spawn_tasks(socket, &inner);
     Ok(Cluster::new(inner))
+}
+
+/// Starts the tasks that end with the cluster.
+fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
+    tokio::spawn(control::serve(socket, Arc::downgrade(inner)));
+    tokio::spawn(cluster::watch_directory(Arc::downgrade(inner)));
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    tokio::spawn(crate::heap::trim_when_idle(Arc::downgrade(inner)));
+}
+
+/// Writes the state with the id of this process, and binds the control socket.
+fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<UnixListener, UpError> {
+    state.pid = Some(std::process::id());
+    state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
+    let path = cluster_dir.control_socket();
+    control::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
 }
 
 /// Serves tokens until the cluster ends, on the port of the last run if that is free. Returns the port.

@@ -10,14 +10,16 @@ use std::process::Stdio;
 use std::time::Instant;
 
 use kr_devcluster::{ClusterDir, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout};
+use kr_interchange::Snapshots;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
-use super::clusters::{cluster_directory, remove_leftovers, take_signals, up_error};
+use super::clusters::{cluster_directory, remove_leftovers, root, take_signals, up_error};
 use super::foreground::StatusLine;
 use super::launch::{Launch, serve, start};
 use super::ready::ReadyCluster;
+use super::transfer::interchange_error;
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind};
 use crate::output::json;
@@ -40,6 +42,9 @@ pub(super) async fn start_supervisor(
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
     check(&launch.spec).map_err(|error| up_error(error.into()))?;
+    if let Some(snapshot) = &launch.snapshot {
+        Snapshots::of(&root(context)?).existing(snapshot).map_err(interchange_error)?;
+    }
     remove_leftovers(context).await?;
     let cluster_dir = cluster_directory(context, &launch.spec.name)?;
     cluster_dir.create().map_err(up_error)?;

@@ -63,6 +63,10 @@ pub(super) async fn start_from_snapshot(
             ))
             .hint(format!("choose another --name, or replace its data with `{restore}`"))
         }
+        InterchangeError::Cluster(UpError::Plan(error)) if error.is_about_existing_cluster() => {
+            CliError::usage(format!("an option does not fit snapshot \"{name}\": {error}"))
+                .hint("leave out the option")
+        }
         other => interchange_error(other),
     })?;
     let filled =
