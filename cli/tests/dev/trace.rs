@@ -54,29 +54,18 @@ fn trace_shows_the_selected_requests_across_a_restart() {
 }
 
 #[test]
-fn trace_of_all_senders_has_no_password() {
+fn trace_of_all_senders_hides_logins_passwords_and_forwarded_requests() {
     let user = User::new();
-    user.done(&[
-        "dev",
-        "up",
-        "-d",
-        "-n",
-        "1",
-        "--controllers",
-        "1",
-        "--roles",
-        "separate",
-        "--port",
-        "0",
-        "--secure",
-        "plain",
-    ]);
-    let trace = start_trace(&user, &["--from", "client,kr,node", "-o", "json"]);
-    user.done(&["config", "set", "--broker", "1", "ssl.keystore.password=hunter2", "--dry-run"]);
+    user.done(&["dev", "up", "-d", "-n", "2", "--roles", "separate", "--port", "0", "--secure", "plain"]);
+    let apis = "SaslAuthenticate,IncrementalAlterConfigs,Envelope";
+    let trace = start_trace(&user, &["--from", "client,kr,node", "--api", apis, "-o", "json"]);
+    // The broker may refuse the change, which does not matter here.
+    user.kr(&["config", "set", "broker/default", "sasl.jaas.config=X required password=hunter2;", "--yes"]);
     let output = stop_trace(trace);
-    assert!(
-        output.contains("SaslAuthenticate") && output.contains("[hidden]") && !output.contains("hunter2")
-    );
+    for field in ["auth_bytes", "value", "request_data"] {
+        assert!(output.contains(&format!("\"{field}\":\"[hidden]\"")), "{field}: {output}");
+    }
+    assert!(!output.contains("hunter2"), "{output}");
 }
 
 #[test]

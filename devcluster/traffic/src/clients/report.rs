@@ -37,7 +37,7 @@ pub struct ClientReport {
     pub requests: BTreeMap<String, u64>,
     /// Number of requests with an error, without those that are part of normal operation.
     pub failed_requests: u64,
-    /// Number of records in its Produce requests.
+    /// Number of records in its Produce requests, including retries.
     pub produced_records: u64,
     /// Requests per second. All rates cover the last 10 seconds in which the client was connected.
     pub requests_per_second: f64,

@@ -85,6 +85,9 @@ fn details(api: ApiKey, request: &Value, response: &Value) -> (String, String) {
             ),
             nothing(),
         ),
+        ApiKey::DescribeConfigs | ApiKey::AlterConfigs | ApiKey::IncrementalAlterConfigs => {
+            (listed(request, config), nothing())
+        }
         ApiKey::SaslHandshake => (plain(&request["mechanism"]), nothing()),
         _ => (resources(request), nothing()),
     }
@@ -137,6 +140,23 @@ fn wanted_offset(item: &MessageItem<'_>) -> Option<String> {
         time => format!("at time {time}"),
     };
     Some(format!("{} {wanted}", item.label()?))
+}
+
+/// Describes a resource of a request about configs, or one of its changes.
+fn config(item: &MessageItem<'_>) -> Option<String> {
+    let Some(resource_type) = item.number("resource_type") else {
+        let name = item.text("name")?;
+        return Some(item.text("value").map_or_else(|| name.to_owned(), |value| format!("{name}={value}")));
+    };
+    let kind = match resource_type {
+        2 => "topic",
+        4 => "broker",
+        8 => "logger",
+        16 => "client-metrics",
+        32 => "group",
+        _ => "unknown",
+    };
+    Some(format!("{kind}/{}", item.text("resource_name").unwrap_or("default")))
 }
 
 fn join(request: &Value, response: &Value) -> (String, String) {

@@ -125,7 +125,8 @@ fn only_values_of_known_configs_that_are_no_passwords_are_shown() {
         "consumer.session.timeout.ms",
         "listener.name.a.ssl.keystore.type",
     ] {
-        assert_eq!(shown(name), 3, "{name}");
+        // In the summary, the request, the response and the list of errors.
+        assert_eq!(shown(name), 4, "{name}");
     }
     for name in [
         "ssl.key.password",
