@@ -15,7 +15,7 @@ class Findings(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster("client-findings"))
         self.cluster.admin("topic", "create", "filled", "out", "trickle", "-p", 6, "-r", 3)
-        self.cluster.admin("topic", "create", "small", "--config", "max.message.bytes=1000")
+        self.cluster.admin("topic", "create", "small", "-C", "max.message.bytes=1000")
         self.cluster.admin("produce", "filled", stdin="".join(f"{number}\n" for number in range(200)).encode())
 
     def clients_after(self, library, mode):
@@ -28,13 +28,14 @@ class Findings(unittest.TestCase):
         found = {client["client_id"]: [finding["id"] for finding in client["findings"]] for client in clients}
         return {client: ids for client, ids in found.items() if ids}
 
-    def assert_no_findings(self, library, software):
+    def assert_no_findings(self, library, software, *more_apis):
         clients = self.clients_after(library, "ordinary")
         self.assertEqual([], [(client["client_id"], client["findings"]) for client in clients if client["findings"]])
         self.assertEqual({software}, {client["software_name"] for client in clients})
-        self.assertEqual(2110, sum(client["produced_records"] for client in clients))
+        # Retries count too.
+        self.assertGreaterEqual(sum(client["produced_records"] for client in clients), 2110)
         apis = {api for client in clients for api in client["requests"]}
-        self.assertLessEqual({"OffsetCommit", "TxnOffsetCommit", "JoinGroup", "LeaveGroup", "EndTxn"}, apis)
+        self.assertLessEqual({"OffsetCommit", "TxnOffsetCommit", "JoinGroup", "LeaveGroup", "EndTxn", *more_apis}, apis)
 
     def test_mistakes_with_java(self):
         expected = {name: [name] for name in MISTAKES} | {
@@ -50,7 +51,7 @@ class Findings(unittest.TestCase):
         self.assertEqual(expected, self.findings("franz-go"))
 
     def test_defaults_of_java(self):
-        self.assert_no_findings("apache-kafka", "apache-kafka-java")
+        self.assert_no_findings("apache-kafka", "apache-kafka-java", "ConsumerGroupHeartbeat")
 
     def test_defaults_of_franz_go(self):
         self.assert_no_findings("franz-go", "kgo")

@@ -126,10 +126,13 @@ final class Findings {
 
     /** Members that start later also end earlier. */
     private static void consume(Map<String, Object> settings, String topic, long delayMs) throws Exception {
-        long end = System.currentTimeMillis() + ORDINARY_MS - delayMs;
-        Thread.sleep(delayMs);
         try (var consumer = consumer(settings)) {
+            Thread.sleep(delayMs);
             consumer.subscribe(List.of(topic));
+            while (consumer.assignment().isEmpty()) {
+                consumer.poll(POLL);
+            }
+            long end = System.currentTimeMillis() + ORDINARY_MS - 2 * delayMs;
             while (System.currentTimeMillis() < end) {
                 consumer.poll(POLL);
             }
