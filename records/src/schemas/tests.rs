@@ -91,6 +91,22 @@ fn filter_compares_a_decoded_string_without_its_quotes() {
 }
 
 #[test]
+fn decoding_filtering_and_printing_a_record_allocates_nothing() {
+    let (mut decoder, record, mut line) = (decoder(PAIR), record(Some(b"\0\0\0\0\x07\x02\x02a")), Vec::new());
+    let filter =
+        Filter::parse("value.n >= 1 && value.s == 'a' && offset < 5", Timestamp::UNIX_EPOCH).unwrap();
+    let mut print = || {
+        let record = record.borrow();
+        let decoded = decoder.decode(&record, Fields::BOTH);
+        assert!(filter.holds(&record, decoded));
+        line.clear();
+        crate::json::write(&mut line, &record, decoded, Default::default()).unwrap();
+    };
+    print();
+    assert_eq!(allocation_counter::measure(print).count_total, 0);
+}
+
+#[test]
 fn schema_is_named_by_file_id_or_subject() {
     let subject = |name: &str, version| SchemaName::Subject(name.to_owned(), version);
     for (text, expected) in [
