@@ -46,10 +46,14 @@ fn follow(file: &FileDescriptor, bytes: &mut &[u8]) -> Option<MessageDescriptor>
     let length = next()?;
     let mut message = file.messages().nth(if length == 0 { 0 } else { next()? })?;
     for _ in 1..length {
-        let nested = message.child_messages().nth(next()?)?;
+        let position = next()?;
+        // Confluent's JavaScript serializer registers the entries of maps, but does not count them.
+        let is_declared = |nested: &MessageDescriptor| !nested.is_map_entry();
+        let counted = message.child_messages().nth(position).filter(is_declared);
+        let nested = counted.or_else(|| message.child_messages().filter(is_declared).nth(position))?;
         message = nested;
     }
-    Some(message).filter(|message| !message.is_map_entry())
+    Some(message)
 }
 
 /// Appends the indexes of `message`.

@@ -138,6 +138,12 @@ fn indexes_count_a_map_entry_only_if_the_descriptor_was_registered() {
     file.message_type[1].nested_type.reverse();
     let stored = parse(&parse(&BASE64_STANDARD.encode(file.encode_to_vec())).text());
     assert_eq!(indexes(&stored, "Line"), [4, 2, 2]);
+    // JavaScript's serializer registers the same order, but does not count the entry.
+    for data in [[0, 0, 0, 0, 1, 4, 2, 2], [0, 0, 0, 0, 1, 4, 2, 0]] {
+        let frame = Frame::read(&data, None).unwrap();
+        let found = stored.decode_frame(&frame, &Message::default(), JsonStyle::Readable, &mut Vec::new());
+        assert_eq!(found.unwrap(), stored.message("Line").unwrap());
+    }
     let data = encode(&stored, "Order", r#"{"lines": {"a": {}}}"#).unwrap();
     assert!(
         decode(&stored, "Order", &data, JsonStyle::Readable)
