@@ -73,8 +73,11 @@ class SerializersSuite(unittest.TestCase):
     def consume(self, topic, option):
         return [json.loads(line) for line in self.cluster.kr("consume", topic, "-J", option).stdout.splitlines()]
 
-    def exchange(self, library, names):
-        """The library and `kr` each write the value of each case, and both read both records."""
+    def exchange(self, library, names, unreadable=()):
+        """The library and `kr` each write the value of each case, and both read both records.
+
+        `unreadable` are the cases in which the library cannot read the record of `kr`.
+        """
         cases = [CASES[name] | {"topic": name} for name in names]
         self.cluster.kr("topic", "create", *names, "-p", 1)
         records = []
@@ -83,7 +86,7 @@ class SerializersSuite(unittest.TestCase):
                 records += self.write_and_decode(it, written)
         for it, result in self.program(library, "read", records):
             with self.subTest("the library reads", topic=it["topic"], writer=it["writer"]):
-                self.assertEqual({}, result)
+                self.assertEqual(it["writer"] == "kr" and it["topic"] in unreadable, "error" in result, result)
 
     def write_and_decode(self, it, written):
         self.assertNotIn("error", written)
@@ -108,8 +111,9 @@ class SerializersSuite(unittest.TestCase):
         self.exchange("confluent-kafka", list(CASES))
 
     def test_confluent_js(self):
+        """The library registers the entry of a map as a message, but unlike Java and Python it does not count it."""
         self.start()
-        self.exchange("confluent-js", list(CASES))
+        self.exchange("confluent-js", list(CASES), unreadable=["nested-after-map"])
 
     def test_kafkajs(self):
         """The library has neither message indexes nor ids in headers."""
