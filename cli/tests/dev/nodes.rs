@@ -98,7 +98,7 @@ fn disk_of_a_voter_is_replaced_like_in_production() {
     eventually(&user, "quorum add 2 --yes");
     restart(&user);
     assert_eq!(observers(&user), [0; 0]);
-    user.done(&words("wait --for healthy --timeout 60s"));
+    user.done(&words("wait --for isr-full --timeout 60s"));
     user.done(&words("dev stop 1 --wait"));
     assert_eq!(user.consume("orders"), (0..100).collect::<Vec<_>>());
 }

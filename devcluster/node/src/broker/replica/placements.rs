@@ -1,7 +1,7 @@
 //! Reports the log directory of each replica to the controller (AssignReplicasToDirs 0, KIP-858).
 //!
-//! This is only necessary for brokers with several directories: when one fails, the controller must know which replicas
-//! are offline.
+//! When one of several directories fails, the controller must know which replicas are offline. A broker with a single
+//! directory reports only after its disk was replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

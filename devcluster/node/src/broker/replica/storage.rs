@@ -117,9 +117,19 @@ impl ReplicaDriver<'_> {
 
     /// Schedules a report to the controller for a log that was opened or moved, or whose assignment has changed.
     pub(super) fn log_placed(&mut self, key: PartitionKey) {
-        if !self.env.log_dirs.is_single() {
+        if !self.env.log_dirs.is_single() || self.is_assigned_to_replaced_disk(key) {
             self.replicas.placements.add(key);
         }
+    }
+
+    /// Returns true if the controller expects a replica in a directory that the broker no longer has. The replica is
+    /// offline until the broker reports its new one.
+    fn is_assigned_to_replaced_disk(&self, key: PartitionKey) -> bool {
+        let partition =
+            self.quorum.image().topic(key.topic).and_then(|topic| topic.partitions.get(&key.partition));
+        let known = partition.and_then(|partition| partition.directory(self.env.config.node_id));
+        known.is_some_and(|known| known == DirectoryId::LOST || !known.is_reserved())
+            && self.unknown_placement(key).is_some()
     }
 
     /// Returns the directory of a replica if the controller knows a different one.
