@@ -9,6 +9,7 @@ use rustix::io::Errno;
 use crate::open_files::TooFew;
 use crate::plan_error::PlanError;
 use crate::ports::PortError;
+use crate::readiness::LOST_DISKS;
 use crate::running::OptionRefused;
 
 /// Reason why a cluster cannot start.
@@ -190,6 +191,9 @@ impl UpError {
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
             Self::Exists { .. } => "choose another --name, or delete its data with --replace",
             Self::InUse { name } => return Some(format!("run `kr dev down --name {name}` first")),
+            Self::NoQuorum { reason, .. } if reason.ends_with(LOST_DISKS) => {
+                "the quorum cannot recover; restore a snapshot, or start again with --fresh"
+            }
             Self::NoQuorum { name, .. } => {
                 return Some(format!("undo the faults with `kr dev heal --name {name}`"));
             }

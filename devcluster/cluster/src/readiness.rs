@@ -6,6 +6,9 @@
 
 use kr_node::{ControllerStatus, NodeStatus, QuorumStatus};
 
+/// End of the reason why a quorum can never have a majority again.
+pub(crate) const LOST_DISKS: &str = "have lost their disks";
+
 /// Response of a node to a status request.
 #[derive(Clone, Debug)]
 pub struct Seen {
@@ -61,6 +64,13 @@ pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Se
     let voters = dynamic.map_or(controllers.len(), |quorum| quorum.voters.len());
     let is_majority = |count: usize| count * 2 > voters;
     if !is_majority(alive.len()) {
+        let has_new_disk = |seen: &&Seen| {
+            !is_voter(seen) && dynamic.is_some_and(|quorum| quorum.voters.keys().any(|id| id.0 == seen.id))
+        };
+        let replaced = running.iter().filter(has_new_disk).count();
+        if !is_majority(voters - replaced) {
+            return Err(format!("{replaced} of the {voters} voters {LOST_DISKS}"));
+        }
         return Err(format!(
             "the quorum has no majority with {} of {voters} controllers running",
             alive.len()
@@ -271,6 +281,8 @@ mod tests {
         assert!(has_majority(vec![dynamic(1, 500, &[1, 2, 3]), dynamic(2, 500, &[1, 2, 3])]));
         assert!(!has_majority(vec![dynamic(1, 500, &[1, 2, 3]), dynamic(2, 600, &[1, 2, 3])]));
         assert!(!has_majority(vec![dynamic(1, 500, &[1, 2]), dynamic(3, 500, &[1, 2])]));
+        let lost = with_quorum(vec![dynamic(1, 500, &[1, 2]), dynamic(2, 600, &[1, 2])], &[1, 2]);
+        assert!(lost.is_err_and(|reason| reason == "1 of the 2 voters have lost their disks"));
     }
 
     #[test]

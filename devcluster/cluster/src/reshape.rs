@@ -208,7 +208,7 @@ impl Cluster {
             Err(error) if force => Some(format!("warning: {error}")),
             Err(error) => return Err(not_ready_after(&format!("the disk of node {id} was replaced"), &error)),
             Ok(()) => (voters.is_dynamic && voters.all.contains(&id)).then(|| {
-                format!("voter {id} is the old disk; replace it with `kr quorum remove {id}` and `kr quorum add {id}`")
+                format!("the quorum still has the old disk as voter {id}; replace it with `kr quorum remove {id}` and `kr quorum add {id}`")
             }),
         };
         Ok(self.changed(node, note).await)
