@@ -18,6 +18,7 @@ use crate::handover::copy_security;
 use crate::host::{Host, random_id};
 use crate::plan::{self, NodePlan, Plan, PortRule};
 use crate::plan_error::PlanError;
+use crate::properties;
 use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::secure;
 use crate::spec::{Layout, Spec};
@@ -187,7 +188,7 @@ impl Adoption {
     pub async fn start(mut self) -> Result<Cluster, UpError> {
         // A mistake in the settings must not cost the earlier cluster.
         let staged = secure::prepare(&ClusterDir::exported(&self.cluster_dir.staging()), &self.state)?;
-        up::check_stores(&crate::properties::listeners(&staged.properties)?)?;
+        up::check_stores(&properties::listeners(&staged.properties)?)?;
         self.replace_earlier()?;
         let others = ports_of_other_clusters(self.cluster_dir.root(), &self.state.name);
         let hosts = std::mem::take(&mut self.hosts);
@@ -286,11 +287,10 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
     let new_id = || kr_wire::ids::uuid_text(random_id());
     let cluster_id = earlier.map_or_else(new_id, |earlier| earlier.cluster_id.clone());
     let authority_of = saved.authority_of.clone().unwrap_or_else(|| saved.cluster_id.clone());
-    let template = State {
+    let mut template = State {
         authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
         cluster_id,
         is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
-        is_imported: true,
         ephemeral: false,
         token_port: earlier.and_then(|earlier| earlier.token_port),
         registry_port: saved
@@ -298,6 +298,7 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
             .map(|_| earlier.and_then(|earlier| earlier.registry_port).unwrap_or(0)),
         ..saved.clone()
     };
+    properties::pause_retention(&mut template);
     let any_port = Spec { port: Some(0), ..spec.clone() };
     let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
     plan.state.name.clone_from(&spec.name);

@@ -36,6 +36,13 @@ const SHARED: [&str; 9] = [
     "super.users",
 ];
 
+/// Intervals of the tasks that delete old data, with values that pause them: ten years, or the largest possible one.
+const PAUSED_RETENTION: [(&str, &str); 3] = [
+    ("log.retention.check.interval.ms", "315360000000"),
+    ("offsets.retention.check.interval.ms", "315360000000"),
+    ("transaction.remove.expired.transaction.cleanup.interval.ms", "2147483647"),
+];
+
 /// Returns true if a property in the configuration of another cluster describes its ids, directories, listeners or
 /// logins. A dev cluster has its own.
 pub fn is_deployment_property(name: &str) -> bool {
@@ -110,15 +117,16 @@ pub fn too_few_brokers(properties: &BTreeMap<String, String>, brokers: usize) ->
 
 /// Returns the defaults that pause retention in a cluster from an import or a snapshot. Its data can be weeks old.
 pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
-    const TEN_YEARS_MS: &str = "315360000000";
-    const LONGEST_INT: &str = "2147483647";
-    let defaults = [
-        ("log.retention.check.interval.ms", TEN_YEARS_MS),
-        ("offsets.retention.check.interval.ms", TEN_YEARS_MS),
-        ("transaction.remove.expired.transaction.cleanup.interval.ms", LONGEST_INT),
-    ];
-    let defaults = defaults.into_iter().filter(|_| state.is_imported);
+    let defaults = PAUSED_RETENTION.into_iter().filter(|_| state.is_imported);
     defaults.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
+/// Pauses retention, even if the user has set its intervals before.
+pub(crate) fn pause_retention(state: &mut State) {
+    state.is_imported = true;
+    for properties in state.node_properties.values_mut().chain([&mut state.properties]) {
+        properties.retain(|name, _| PAUSED_RETENTION.iter().all(|(paused, _)| paused != name));
+    }
 }
 
 #[cfg(test)]

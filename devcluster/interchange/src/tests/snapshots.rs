@@ -9,7 +9,8 @@ async fn saved() -> (Original, Snapshots) {
     let dirs = original.write_all();
     fs::create_dir(dirs[0].join("orders-0")).unwrap();
     fs::write(dirs[0].join("orders-0").join(SEGMENT), [2; 40]).unwrap();
-    original.import(&dirs, spec(), false).await.unwrap();
+    let properties = [("log.retention.check.interval.ms".to_owned(), "1000".to_owned())].into();
+    original.import(&dirs, Spec { properties, ..spec() }, false).await.unwrap();
     let snapshots = Snapshots::of(&original.root());
     save(&original, &Transfer::default(), false).unwrap();
     (original, snapshots)
@@ -42,6 +43,7 @@ async fn new_cluster_has_another_id_and_none_of_the_original_ports() {
     assert_ne!(second.cluster_id, first.cluster_id);
     assert!(second.ports().all(|port| first.ports().all(|other| other != port)));
     assert_eq!(second.nodes.len(), 5);
+    assert!(second.is_imported && second.properties.is_empty(), "retention is paused");
     for node in &second.nodes {
         let meta =
             MetaProperties::read(&RealDisk::default(), &dir.dir().join(node.dir_name())).unwrap().unwrap();
