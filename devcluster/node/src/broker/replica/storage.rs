@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use kr_log::{LogError, checkpoint, layout, partition_metadata};
+use kr_metadata::features::gate;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 
@@ -137,7 +138,8 @@ impl ReplicaDriver<'_> {
         let log = &self.replicas.get(key)?.log;
         let known = self.quorum.image().topic(key.topic)?.partitions.get(&key.partition)?;
         let directory = self.env.log_dirs.id_of(log.dir())?;
-        (known.directory(self.env.config.node_id)? != directory).then_some(directory)
+        let is_supported = self.quorum.image().metadata_version() >= Some(gate::DIRECTORIES);
+        (is_supported && known.directory(self.env.config.node_id)? != directory).then_some(directory)
     }
 
     /// Reports unknown directories to the controller, unless a request is pending.
