@@ -164,7 +164,7 @@ fn endpoints_of(
     match (name, address) {
         (Some(name), Some(address)) => Ok(vec![(name.clone(), address)]),
         _ if !nodes.knows_controllers => Err(CliError::failed(format!("unknown address of controller {id}"))
-            .hint("no controller can be reached from this machine: use --endpoint NAME://HOST:PORT")),
+            .hint("no controller can be reached, or this user lacks Alter on the cluster: use --endpoint NAME://HOST:PORT")),
         _ => Err(CliError::failed(format!("node {id} is not registered as a controller"))
             .hint("check that it runs with the role controller, or use --endpoint NAME://HOST:PORT")),
     }
