@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use kr_metadata::Image;
-use kr_raft::ReplicaKey;
+use kr_raft::{ReplicaKey, Role};
 use kr_wire::ids::NodeId;
 
 use super::agenda::{Item, MS};
@@ -74,7 +74,7 @@ pub fn has_replicas(image: &Image, broker: i32) -> bool {
 impl Simulation {
     /// Makes a random change, and schedules the next one. After the faults, only a draining broker is stopped.
     pub(super) fn reshape(&mut self) {
-        let next = self.chance.between(100, 600) * MS;
+        let next = self.chance.between(50, 400) * MS;
         self.agenda.after(next, Item::Reshape);
         let Some((controller, broker)) = self.plan.spare_nodes() else { return };
         self.stop_drained_broker(broker);
@@ -88,7 +88,7 @@ impl Simulation {
                 self.join(broker);
             }
             (1, SpareBroker::Serving) => self.shape.spare_broker = SpareBroker::Draining,
-            (3.., _) if self.plan.shape == ShapePlan::ReplaceDisks => self.replace_disk(),
+            (2.., _) if self.plan.shape == ShapePlan::ReplaceDisks => self.replace_disk(),
             _ => {}
         }
     }
@@ -115,7 +115,12 @@ impl Simulation {
     }
 
     fn replace_disk(&mut self) {
-        let id = self.chance.between(1, self.machines.len() as u64) as i32;
+        let any = self.chance.between(1, self.machines.len() as u64) as i32;
+        let leads = |machine: &Machine| {
+            machine.node.as_ref().is_some_and(|node| node.inspect().quorum().role == Role::Leader)
+        };
+        let leader = self.machines.iter().find(|(_, machine)| leads(machine)).map(|(id, _)| *id);
+        let id = leader.filter(|_| self.chance.percent(40)).unwrap_or(any);
         let voters = self.checks.voters.latest();
         let is_quorum_intact = voters.is_some_and(|voters| {
             voters.len() >= 3 && !voters.iter().any(|voter| self.shape.is_lost(*voter))
@@ -135,5 +140,9 @@ impl Simulation {
         machine.replace_disk(self.chance.any());
         self.shape.note_directory(machine);
         self.shape.replaced_disks += 1;
+        // The node is then back in time for the election of the next leader.
+        if self.chance.percent(70) {
+            self.start(id);
+        }
     }
 }

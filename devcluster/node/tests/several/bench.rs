@@ -146,6 +146,13 @@ impl Bench {
         }
     }
 
+    /// Gives a killed node an empty disk with another directory id.
+    pub fn replace_disk(&mut self, id: i32, directory: Uuid) {
+        let machine = self.machine(id);
+        machine.disk = MemDisk::new(0);
+        kr_node::format(&machine.config, &machine.disk, DirectoryId(directory)).expect("formats");
+    }
+
     /// Deletes a log directory of a running node.
     pub fn lose_dir(&mut self, id: i32, path: &str) {
         self.machine(id).disk.remove_dir_all(Path::new(path)).expect("it was there");

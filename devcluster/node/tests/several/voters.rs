@@ -132,3 +132,17 @@ fn upgraded_quorum_keeps_its_voters_after_a_restart_with_the_static_configuratio
         });
     }
 }
+
+#[test]
+fn broker_with_a_new_disk_rejoins_the_isr() {
+    let mut bench = Bench::start_with(two_voters);
+    bench.create_topic(1, "orders");
+    let under_replicated = |bench: &Bench| -> usize {
+        (1..=2).filter_map(|id| bench.node(id).status().broker).map(|broker| broker.under_replicated).sum()
+    };
+    bench.kill(3);
+    bench.run_until("node 3 has left the ISR", |bench| under_replicated(bench) == 1);
+    bench.replace_disk(3, directory(9));
+    bench.start_node(3);
+    bench.run_until("node 3 is in the ISR", |bench| under_replicated(bench) == 0);
+}

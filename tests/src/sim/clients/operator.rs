@@ -63,7 +63,7 @@ impl Operator {
             // Two changes at once compete with each other.
             changes.extend(random_voter_change(ctx));
             changes.extend(random_voter_change(ctx).filter(|_| ctx.chance.percent(40)));
-        } else if !ctx.is_busy || ctx.chance.percent(30) {
+        } else if !ctx.is_busy || ctx.checks.voters.latest().is_none() || ctx.chance.percent(25) {
             // The delay gives faults time to start elections while a voter lacks its disk.
             changes.extend(missing_voter_change(ctx.checks, ctx.shape));
         }
