@@ -46,9 +46,10 @@ fn rule_that_can_never_fire_is_refused_with_advice() {
     let user = User::new();
     for (options, advice) in [
         ("--api Prodcue --silence", "did you mean Produce?"),
-        ("--error NOT_LEADER_FOR_PARTITION", "did you mean NOT_LEADER_OR_FOLLOWER?"),
+        ("--error NOT_LEADER_OR_FOLOWER", "did you mean NOT_LEADER_OR_FOLLOWER?"),
         ("--api Heartbeat --error MESSAGE_TOO_LARGE", "Heartbeat can return COORDINATOR_LOAD_IN_PROGRESS, "),
         ("--api Fetch --group billing --silence", "Fetch requests name no group"),
+        ("--api PushTelemetry --silence", "does not support PushTelemetry"),
         ("--api Vote --silence", "add --from node"),
         ("--delay 500", "use 500ms or 500s"),
         ("--silence --chance 10", "such as 10% or 0.1"),

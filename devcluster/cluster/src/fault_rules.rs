@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use kr_node::{Event, FaultRule, Level, RuleError, RuleState, RuleStatus};
+use kr_node::{Api, Event, FaultRule, Level, Listener, RuleError, RuleState, RuleStatus, served};
 use kr_server::Clock;
 use kr_wire::time::Mono;
 
@@ -55,6 +55,11 @@ impl Cluster {
         self.send_to_nodes(|| Event::FaultRulesRemoved).await;
         removed
     }
+}
+
+/// Returns true if nodes answer requests of an API. No selector can match the others.
+pub fn is_served(api: Api) -> bool {
+    [Listener::Broker, Listener::Controller].into_iter().any(|listener| served(listener).contains(&api.key()))
 }
 
 /// Returns the number of hits to wait for: the requested number, or all hits of a rule with a limit, or one.

@@ -65,7 +65,7 @@ pub use crate::control::{Remote, RemoteError, Reply, Request};
 pub use crate::detach::{leave_session, release_stdout};
 pub use crate::dispatcher::Notice;
 pub use crate::error::UpError;
-pub use crate::fault_rules::awaited_hits;
+pub use crate::fault_rules::{awaited_hits, is_served};
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::freeze::FrozenCluster;
 pub use crate::handover::{copy_security, hand_over};

@@ -1,7 +1,7 @@
 //! Options that select requests, for fault rules and the trace.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use kr_devcluster::{Api, Remote, Selector, SelectorError, Source};
+use kr_devcluster::{Api, Remote, Selector, SelectorError, Source, is_served};
 use kr_text::ranges::Ranges;
 use kr_text::spelling::nearest;
 
@@ -90,12 +90,13 @@ impl SelectorArgs {
 }
 
 pub(super) fn parse_api(text: &str) -> Result<Api, String> {
-    Api::find(text).ok_or_else(|| match nearest(text, Api::all().map(Api::name)) {
+    let api = Api::find(text).ok_or_else(|| match nearest(text, Api::all().map(Api::name)) {
         Some(name) => format!("Kafka has no such API; did you mean {name}?"),
         None => {
             "Kafka has no such API; use a name such as Produce, Fetch, Metadata or OffsetCommit".to_owned()
         }
-    })
+    })?;
+    if is_served(api) { Ok(api) } else { Err(format!("kr dev does not support {api}")) }
 }
 
 /// Refuses an empty name, which usually comes from an unset variable.

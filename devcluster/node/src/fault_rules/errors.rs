@@ -191,7 +191,11 @@ impl ErrorName {
     /// Finds an error by its number or its name. Case is ignored, and dashes may replace underscores.
     pub fn find(text: &str) -> Option<Self> {
         let by_number = || ErrorCode::all().find(|code| text.parse() == Ok(code.0));
-        ErrorCode::from_name(&text.to_ascii_uppercase().replace('-', "_")).or_else(by_number).map(Self)
+        match text.to_ascii_uppercase().replace('-', "_").as_str() {
+            // Name before Kafka 2.6, which librdkafka and other clients still use.
+            "NOT_LEADER_FOR_PARTITION" => Some(Self(ErrorCode::NOT_LEADER_OR_FOLLOWER)),
+            name => ErrorCode::from_name(name).or_else(by_number).map(Self),
+        }
     }
 }
 
@@ -244,6 +248,7 @@ mod tests {
             assert_eq!(ErrorName::find(text), Some(ErrorName(ErrorCode::REQUEST_TIMED_OUT)), "{text}");
         }
         assert_eq!(ErrorName::find("-1"), Some(ErrorName(ErrorCode::UNKNOWN_SERVER_ERROR)));
+        assert_eq!(ErrorName::find("NOT_LEADER_FOR_PARTITION"), ErrorName::find("6"));
         assert_eq!(ErrorName::find("9999"), None);
     }
 }
