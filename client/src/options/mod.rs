@@ -13,6 +13,7 @@ pub mod properties;
 pub mod registry;
 pub mod secret;
 pub mod security;
+mod tls;
 pub mod tunnel;
 mod value;
 
