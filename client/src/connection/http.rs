@@ -16,6 +16,7 @@ use super::dial::{NotConnected, dial};
 use super::failure::SecurityError;
 use super::tls::Tls;
 use crate::BoxFuture;
+use crate::options::secret::redact;
 use crate::options::{Address, Tunnel};
 
 /// Reason why a request has no response.
@@ -59,6 +60,7 @@ pub fn send<'a>(
 ) -> BoxFuture<'a, Result<Response<Bytes>, HttpError>> {
     Box::pin(async move {
         let url = std::mem::take(request.uri_mut());
+        tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");
         *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
         let host = url.authority().and_then(|authority| HeaderValue::from_str(authority.as_str()).ok());
         request.headers_mut().extend(host.map(|host| (HOST, host)));
@@ -88,6 +90,7 @@ where
         hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(explain)?;
     let response = async {
         let (head, body) = sender.send_request(request.map(Full::new)).await.map_err(explain)?.into_parts();
+        tracing::debug!(status = head.status.as_u16(), "answer");
         match Limited::new(body, body_max_bytes).collect().await {
             Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
             Err(error) if error.is::<LengthLimitError>() => Err(HttpError::TooLarge(body_max_bytes)),
