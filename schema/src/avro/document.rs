@@ -24,7 +24,7 @@ const LOGICAL_KEYS: [&str; 3] = ["logicalType", "precision", "scale"];
 /// Key of a default in [`Form::Complete`]. apache-avro rejects defaults that registries accept.
 pub(super) const UNCHECKED_DEFAULT: &str = "unchecked-default";
 
-/// Key of the aliases of a type in [`Form::Complete`]. apache-avro takes them for further names of the type.
+/// Key of aliases in [`Form::Complete`]. apache-avro takes them for further names, which then collide with others.
 pub(super) const UNCHECKED_ALIASES: &str = "unchecked-aliases";
 
 type Object = Map<String, Value>;
@@ -257,10 +257,9 @@ impl Writer<'_> {
         }
         self.attributes(json, &TYPE_KEYS, &mut out);
         let aliases = aliases_of(json)?.into_iter().map(|alias| qualified(alias, namespace));
-        match self.form {
-            Form::Complete => _ = out.insert(UNCHECKED_ALIASES.to_owned(), aliases.collect()),
-            _ => self.aliases(aliases.map(|alias| relative(&alias, namespace).to_owned()), &mut out),
-        }
+        let written =
+            |alias: String| if is_complete { alias } else { relative(&alias, namespace).to_owned() };
+        self.aliases(aliases.map(written), &mut out);
         Ok(out.into())
     }
 
@@ -300,7 +299,8 @@ impl Writer<'_> {
             aliases.sort();
         }
         if !aliases.is_empty() {
-            out.insert("aliases".to_owned(), aliases.into());
+            let key = if self.form == Form::Complete { UNCHECKED_ALIASES } else { "aliases" };
+            out.insert(key.to_owned(), aliases.into());
         }
     }
 

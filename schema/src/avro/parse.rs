@@ -1,6 +1,6 @@
 //! Parses a complete schema with apache-avro, which checks the rules of the specification, and builds the table of types.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Once;
 use std::thread;
 
@@ -185,7 +185,7 @@ impl TypesBuilder {
             name: field.name.clone(),
             key: super::decode::key(&field.name),
             type_id: self.add(&field.schema)?,
-            aliases: field.aliases.iter().cloned().collect(),
+            aliases: aliases(&field.custom_attributes),
             default: field.custom_attributes.get(UNCHECKED_DEFAULT).map(Value::to_string),
         })
     }
@@ -196,6 +196,10 @@ fn fixed(fixed: &avro::FixedSchema, logical: Binary) -> Type {
 }
 
 fn name(name: &avro::Name, attributes: &BTreeMap<String, Value>) -> Name {
+    Name { full: name.to_string(), aliases: aliases(attributes) }
+}
+
+fn aliases(attributes: &BTreeMap<String, Value>) -> BTreeSet<String> {
     let aliases = attributes.get(UNCHECKED_ALIASES).and_then(Value::as_array).into_iter().flatten();
-    Name { full: name.to_string(), aliases: aliases.filter_map(Value::as_str).map(str::to_owned).collect() }
+    aliases.filter_map(Value::as_str).map(str::to_owned).collect()
 }

@@ -304,6 +304,7 @@ fn incompatibilities_name_the_field_and_the_rule() {
             field("'string'"),
             "",
         ),
+        (record("{'name':'g','aliases':['f'],'type':'int'},{'name':'f','type':'int'}"), field("'int'"), ""),
         (symbols("['A'],'default':'A'"), symbols("['A','B']"), ""),
         (fixed("'name':'a.G','size':1,'aliases':['F']"), fixed("'name':'a.F','size':1"), ""),
         (field("['null','R']"), field("['R','null']"), ""),

@@ -29,7 +29,8 @@ class Drafts:
 
     def any(self, depth):
         pick = self.random.choice
-        match pick(["primitive"] * 3 + ["annotated", "enum", "fixed", "again"] + ["record", "record", "union", "union", "array", "map"] * (depth > 0)):
+        nested = ["record", "record", "union", "union", "array", "map"] if depth > 0 else []
+        match pick(["primitive"] * 3 + ["annotated", "enum", "fixed", "again"] + nested):
             case "primitive":
                 return {"type": pick(PRIMITIVES)}
             case "annotated":
@@ -55,7 +56,7 @@ class Drafts:
         return {"fields": [self.field(name, depth - 1) for name in names], "name": self.random.choice(NAMES), "type": "record"}
 
     def field(self, name, depth):
-        rest = self.random.choice([{}, {}, {"default": None}, {"default": 1, "doc": "A field."}, {"z": 1, "order": "ignore", "a": [2]}])
+        rest = self.random.choice([{}, {}, {"default": None}, {"default": 1, "doc": "Text."}, {"z": 1, "order": "ignore", "a": [2]}])
         return {"name": name, **rest, "type": self.any(depth)}
 
     def variant(self, draft):
