@@ -159,20 +159,22 @@ impl Transport {
         }
         let (count, first) = (self.servers.len(), self.preferred.load(Ordering::Relaxed));
         let (mut pauses, mut may_have_been_done) = (PAUSES_MS.into_iter().map(Duration::from_millis), false);
+        let mut waited = vec![Duration::ZERO; count];
         loop {
             let mut failures = Vec::new();
             for turn in 0..count {
                 let index = (first + turn) % count;
                 // A server that hangs must leave time for the others. The last one may use all of it.
-                let (wait, shown) = match u32::try_from(count - turn).unwrap_or(u32::MAX) {
-                    1 => (limit.left(), limit.total),
-                    waiting => [(limit.left() / waiting).min(self.options.request_timeout); 2].into(),
+                let wait = match u32::try_from(count - turn).unwrap_or(u32::MAX) {
+                    1 => limit.left(),
+                    waiting => (limit.left() / waiting).min(self.options.request_timeout),
                 };
                 let server = &self.servers[index];
-                match timeout(wait, self.attempt(server, call))
-                    .await
-                    .unwrap_or_else(|_| Err(timed_out(&server.url, shown)))
-                {
+                let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
+                    waited[index] += wait;
+                    Err(timed_out(&server.url, if count == 1 { limit.total } else { waited[index] }))
+                });
+                match outcome {
                     // A second deletion would report that there is nothing to delete.
                     Err(error) if error.may_have_been_done && call.method == Method::DELETE => {
                         return Err(error);
