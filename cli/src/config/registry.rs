@@ -28,6 +28,12 @@ fn is_of_context(source: &ValueSource) -> bool {
     matches!(source, ValueSource::Context { .. })
 }
 
+/// Returns true if a property alone is enough to select a login.
+fn selects_login(key: &str) -> bool {
+    let endings = [".credentials.source", ".user.info", ".auth.token", ".issuer.endpoint.url"];
+    registry::is_login_property(key) && endings.iter().any(|ending| key.ends_with(ending))
+}
+
 impl Config {
     fn registry_urls(&self) -> impl Iterator<Item = &SourcedValue<String>> {
         self.properties().filter(|(key, _)| *key == URL).map(|(_, value)| value)
@@ -60,15 +66,21 @@ impl Config {
             self.registry_urls().any(|other| other.source == *source && other.value != url.value)
                 && (is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned()))
         };
-        let applies = |Property { key, value }: &&Property| match key.as_str() {
+        // A user and password replace the token of a source with lower precedence, and the other way round.
+        let gives_login =
+            |property: &Property| selects_login(&property.key) && !property.key.ends_with(".source");
+        let given = self.properties.iter().rposition(gives_login);
+        let is_overridden = |index: usize, source: &ValueSource| {
+            given.is_some_and(|given| index < given && self.properties[given].value.source != *source)
+        };
+        let applies = |(index, Property { key, value }): &(usize, &Property)| match key.as_str() {
             URL => std::ptr::eq(value, url),
-            key => {
-                registry::is_property(key)
-                    && !(registry::is_login_property(key) && is_replaced(&value.source))
-            }
+            key if selects_login(key) && is_overridden(*index, &value.source) => false,
+            key if registry::is_login_property(key) => !is_replaced(&value.source),
+            key => registry::is_property(key),
         };
         let (providers, mut warnings) = (self.providers(), Vec::new());
-        for property in self.properties.iter().filter(applies) {
+        for (_, property) in self.properties.iter().enumerate().filter(applies) {
             let source = &property.value.source;
             let warning = set_property(options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
@@ -86,5 +98,41 @@ impl Config {
             config.bootstrap.value = vec![super::DEFAULT_BOOTSTRAP.to_owned()];
         }
         config
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::environment::Environment;
+
+    const FILE: &str = "current = \"prod\"\n[contexts.prod]\nbootstrap_servers = \"a:1\"\n[contexts.prod.properties]\n\
+        \"schema.registry.url\" = \"https://own\"\n\"bearer.auth.token\" = \"geheim\"\n";
+
+    /// Returns the URL, and true if the token of the context applies.
+    fn selected(context: Option<&str>, variable: Option<(&str, &str)>) -> (String, bool) {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), FILE).unwrap();
+        let environment = Environment::of(variable.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let (config, context) = (Some(file.path().to_owned()), context.map(str::to_owned));
+        let config =
+            Config::load(&GlobalArgs { config, context, ..GlobalArgs::default() }, &environment).unwrap();
+        let mut options = Options::default();
+        config
+            .add_registry(&mut options, &mut SecretResolver { environment: &environment, io: None })
+            .unwrap();
+        (options.registry.urls[0].to_string(), options.registry.oauth.token.is_some())
+    }
+
+    #[test]
+    fn login_of_a_context_goes_only_to_its_registry_and_yields_to_another_login() {
+        let other = Some(("KR_SCHEMA_REGISTRY_URL", "https://other"));
+        assert_eq!(selected(None, None), ("https://own".to_owned(), true));
+        assert_eq!(selected(None, other), ("https://other".to_owned(), false));
+        assert_eq!(selected(Some("prod"), other), ("https://own".to_owned(), true));
+        assert_eq!(
+            selected(None, Some(("KR_BASIC_AUTH_USER_INFO", "a:b"))),
+            ("https://own".to_owned(), false)
+        );
     }
 }
