@@ -119,7 +119,6 @@ impl Adoption {
         self.hosts = reserve_ports_with_retry(&plan, others).await?;
         self.state = State { nodes: self.hosts.iter().map(|host| host.node.clone()).collect(), ..plan.state };
         let staging = self.cluster_dir.staging();
-        let _ = fs::remove_dir_all(&staging);
         fs::create_dir(&staging).map_err(|source| UpError::disk("create", &staging, source))
     }
 
@@ -208,7 +207,7 @@ impl Adoption {
 
 impl Drop for Adoption {
     fn drop(&mut self) {
-        // The next import removes what is left after an error.
+        // The next holder of the lock removes what is left after an error.
         let _ = fs::remove_dir_all(self.cluster_dir.staging());
         if !self.cluster_dir.holds_state() {
             self.cluster_dir.vacate();

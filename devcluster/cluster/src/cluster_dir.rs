@@ -182,6 +182,8 @@ impl ClusterDir {
             names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
             fs::remove_dir(moving)?;
         }
+        // Incomplete content only takes space.
+        let _ = fs::remove_dir_all(self.staging());
         Ok(())
     }
 
@@ -347,6 +349,7 @@ mod tests {
                 fs::write(path, content).expect("written");
             }
             cluster_dir.lock().expect("lockable").expect("free");
+            assert!(!cluster_dir.staging().exists());
             let read = |name| fs::read_to_string(cluster_dir.dir().join(name)).ok();
             let found = ["cluster.json", "node-1/a", "node-2/a"].map(read);
             assert_eq!(found.each_ref().map(Option::as_deref), [Some(expected), Some(expected), None]);
