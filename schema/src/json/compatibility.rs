@@ -107,7 +107,16 @@ struct Comparison {
 
 impl Comparison {
     fn check<'a>(&mut self, reader: Vec<Subschema<'a>>, writer: Vec<Subschema<'a>>) -> Found {
-        self.accepts(&Subschema::parts(reader), &Writer::new(writer))
+        let (reader, writer) = (Subschema::parts(reader), Writer::new(writer));
+        let has = |parts: &[Subschema<'a>], keyword| parts.iter().any(|part| part.get(keyword).is_some());
+        // No data would be lost, but Confluent's registry refuses this, and a test with `kr dev` should show that.
+        if has(&writer.parts, "if")
+            && has(&reader, "type")
+            && !["if", "anyOf", "oneOf"].into_iter().any(|keyword| has(&reader, keyword))
+        {
+            return because("the writer has a condition (\"if\") that the reader does not have");
+        }
+        self.accepts(&reader, &writer)
     }
 
     /// Counts work, and returns false once there was too much.

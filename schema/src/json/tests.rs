@@ -74,6 +74,13 @@ fn wider_schema_reads_narrower_one_but_not_the_reverse() {
 }
 
 #[test]
+fn condition_can_be_neither_added_nor_removed() {
+    let (with, without) =
+        (json!({"type": "string", "if": {"const": ""}, "then": false}), json!({"type": "string"}));
+    assert_eq!((reasons(&with, &without).len(), reasons(&without, &with).len()), (1, 1));
+}
+
+#[test]
 fn incompatibilities_name_the_property() {
     let order = |price: &str, required: &[&str]| {
         let line = json!({"type": "object", "properties": {"price": {"type": price}}, "required": required});
