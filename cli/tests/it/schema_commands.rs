@@ -198,6 +198,9 @@ fn reference_takes_an_import_from_the_registry() {
     );
     let references = json!([{ "name": "shop.Order", "subject": "orders-value", "version": 2 }]);
     assert_eq!(project.items("schema show batches")[0]["references"], references);
+    project.items("schema delete batches orders-value --yes");
+    project.items("undo apply last");
+    assert_eq!(project.items("schema list batches")[0]["references"], json!(["orders-value@4"]));
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `kr schema check`: checks that a schema is compatible with a subject or with other schemas, and names the fields and
 //! readers that it breaks.
 
+use std::path::Path;
+
 use kr_records::schemas::SchemaName;
 use kr_registry::{SubjectCheck, Version};
 use kr_schema::{Conflict, Direction, Level, Schema};
@@ -176,6 +178,11 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
             let source =
                 (!matches!(new.origin, Origin::File { has_local_imports: true })).then_some(&new.source);
             let check = registry.check(subject, (&schema, source), args.level).await?;
+            if check.versions.is_empty() && Path::new(subject).is_file() {
+                let error =
+                    CliError::usage(format!("there is no subject \"{subject}\", but a file with that name"));
+                return Err(error.hint(format!("to compare with the file, write ./{subject}")));
+            }
             if check.versions.is_empty() {
                 let near = similar_subject(&registry, subject).await.map(|near| format!("; {near}"));
                 context

@@ -1,7 +1,7 @@
 //! `kr schema register`: registers a schema file, and the files that it imports. All of them are checked before the first
 //! is registered.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_client::undo::{RegistryChange, UndoData};
 use kr_registry::{Registration, Registry, SchemaPart, Version};
@@ -79,6 +79,9 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
     if let (subject, Some(_)) = Version::split(&args.subject) {
         return Err(CliError::usage("the registry chooses the version")
             .hint(format!("name only the subject: {subject}")));
+    }
+    if !args.file.exists() && Path::new(&args.subject).is_file() {
+        return Err(CliError::usage("the file must come last").hint("use `kr schema register SUBJECT FILE`"));
     }
     let registry = context.required_registry()?;
     let (local, given) = args.files.load(&args.file, context).await?;

@@ -1,6 +1,6 @@
 //! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::journal::JournalEntry;
 use kr_client::undo::{RegistryChange, UndoData};
@@ -160,8 +160,9 @@ async fn apply_to_registry(
     };
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     change::undo_change(context, &plan, &args.change, Some(&entry.id), &mut report, async |_, report| {
+        let mut renumbered = BTreeMap::new();
         for (index, change) in changes.iter().rev().enumerate() {
-            match registry::apply(selected, change).await {
+            match registry::apply(selected, change, &mut renumbered).await {
                 Ok(()) => {}
                 Err(error) if error.may_have_been_done() => return Err(error.into()),
                 Err(error) => {

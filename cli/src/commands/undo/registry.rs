@@ -1,6 +1,9 @@
 //! Undo of changes to a schema registry, which needs no broker.
 //!
-//! An added version is soft-deleted. A soft-deleted one is registered again, and keeps its id but gets a new number.
+//! An added version is soft-deleted. A soft-deleted one is registered again with a new number. It keeps its id, unless it
+//! refers to another restored version.
+
+use std::collections::BTreeMap;
 
 use kr_client::journal::JournalEntry;
 use kr_client::undo::RegistryChange;
@@ -72,8 +75,12 @@ pub async fn compare(registry: &Registry, change: &RegistryChange) -> Result<Res
     })
 }
 
-/// Reverts a change.
-pub async fn apply(registry: &Registry, change: &RegistryChange) -> Result<(), Error> {
+/// Reverts a change. `renumbered` collects the new numbers of restored versions, to which later ones may refer.
+pub async fn apply(
+    registry: &Registry,
+    change: &RegistryChange,
+    renumbered: &mut BTreeMap<(String, i32), i32>,
+) -> Result<(), Error> {
     match change {
         RegistryChange::Registered { subject, version, .. } => {
             match registry.delete(subject, Some(*version), false).await {
@@ -82,9 +89,15 @@ pub async fn apply(registry: &Registry, change: &RegistryChange) -> Result<(), E
             }
         }
         RegistryChange::Deleted { subject, version, .. } => {
-            let deleted =
-                registry.version_with(subject, Version::Number(*version), Deleted::Included).await?;
-            registry.register(subject, &deleted.source, false).await.map(drop)
+            let mut source =
+                registry.version_with(subject, Version::Number(*version), Deleted::Included).await?.source;
+            for to in &mut source.references {
+                to.version = renumbered.get(&(to.subject.clone(), to.version)).copied().unwrap_or(to.version);
+            }
+            registry.register(subject, &source, false).await?;
+            let restored = registry.lookup(subject, &source, false).await?;
+            renumbered.extend(restored.map(|restored| ((subject.clone(), *version), restored.version)));
+            Ok(())
         }
         RegistryChange::Level { subject, before, .. } => {
             match registry.set_level(subject.as_deref(), before.as_deref().and_then(Level::from_name)).await {
