@@ -16,6 +16,9 @@ const OAUTHBEARER: &str = "OAUTHBEARER";
 /// Time for which a connection may repeat accepted credentials without another check.
 const SESSION_LIFETIME: Duration = Duration::from_secs(60);
 
+/// Maximum time for each step of a login. Two mechanisms can be tried before the request times out.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(4);
+
 /// SASL listener of the brokers, whose users are those of the registry.
 #[derive(Clone, Debug)]
 pub struct Login {
@@ -47,22 +50,22 @@ impl Login {
         {
             return Ok(());
         }
-        let options = options();
+        let options = Options { request_timeout: LOGIN_TIMEOUT, node_login: None, ..options() };
         let mut error =
             Code::UNAUTHORIZED.because("the schema registry needs the credentials of a user of the cluster");
         for security in self.attempts(headers) {
-            match Client::connect(Options { security, node_login: None, ..options.clone() }).await {
+            match Client::connect(Options { security, ..options.clone() }).await {
                 Ok(_) => {
                     *accepted() = offered.map(|header| (header.clone(), Instant::now()));
                     return Ok(());
                 }
-                Err(cause) if matches!(cause.class(), ErrorClass::Denied | ErrorClass::Caller) => {
-                    error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials");
+                Err(cause) if !matches!(cause.class(), ErrorClass::Denied | ErrorClass::Caller) => {
+                    // One frozen broker hides that the others refused, so the next mechanism may still succeed.
+                    error = Code::UNAVAILABLE
+                        .because(format!("cannot check the credentials: {}", cause.with_causes()));
                 }
-                Err(cause) => {
-                    return Err(Code::UNAVAILABLE
-                        .because(format!("cannot check the credentials: {}", cause.with_causes())));
-                }
+                Err(_) if error.code == Code::UNAVAILABLE => {}
+                Err(_) => error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials"),
             }
         }
         Err(error)
