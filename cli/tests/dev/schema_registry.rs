@@ -66,6 +66,8 @@ fn registry_is_added_to_a_cluster_and_keeps_port_and_schemas() {
     assert_eq!(registry.register("a"), 1);
     user.done(&["dev", "kill", "@leader:_schemas-0"]);
     assert_eq!(registry.register("b"), 2);
+    user.done(&["dev", "heal", "--wait"]);
+    user.done(&["dev", "power-off", "all"]);
     signal("-KILL", user.item(&["dev", "status"])["pid"].as_u64().unwrap());
 
     assert_eq!(user.item(&["dev", "up", "-d"])["schema_registry_url"], url);

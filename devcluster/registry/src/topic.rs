@@ -234,7 +234,9 @@ impl Replayed {
 
 /// Creates the topic. One that exists must have one partition, and becomes compacted.
 async fn prepare(client: &Client) -> Result<(), Problem> {
-    let configs = [(CLEANUP_POLICY.to_owned(), COMPACT.to_owned())].into();
+    // Each write is flushed, because records that survive a power loss are unreadable without their schema.
+    let configs = [(CLEANUP_POLICY, COMPACT), ("flush.messages", "1")];
+    let configs = configs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     let topic = NewTopic { name: TOPIC.to_owned(), partitions: Some(1), configs, ..NewTopic::default() };
     match only(client.create_topics(&[topic], false).await?) {
         Err(error) if error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS) => {}
