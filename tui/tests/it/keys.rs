@@ -49,7 +49,7 @@ const WINDOWS: [(&str, &str); 11] = [
 ];
 
 /// Keys that inject a fault into the selected node of a development cluster without confirmation. The Lab shows them.
-const FAULTS: [char; 6] = ['K', 'P', 'C', 'O', 'U', 'H'];
+const FAULTS: [char; 11] = ['K', 'P', 'C', 'O', 'U', 'H', 'X', 'W', 'F', 'D', 'R'];
 
 fn robot(keys: &str) -> Robot {
     let mut robot = Robot::new(120, 40, Palette::Mono);

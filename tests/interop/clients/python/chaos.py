@@ -16,6 +16,8 @@ TOPIC, PARTITIONS = "orders", 3
 ORDERS = range(600)
 # Seconds of work for one order.
 WORK = 0.025
+# Number of orders that a consumer receives or commits at once.
+BATCH = 40
 WRONG = 3
 
 
@@ -83,34 +85,38 @@ def commits(is_corrected: bool, protocol: str = "classic") -> None:
     settings = {"group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False}
     consumer = Consumer(SERVERS | settings)
     backlog: collections.deque[Message] = collections.deque()
+    uncommitted: list[Message] = []
     processed, received = set(), set()
 
-    def commit(message: Message) -> None:
+    def commit(messages: list[Message]) -> None:
+        ends = {message.partition(): message.offset() + 1 for message in messages}
         try:
-            consumer.commit(message, asynchronous=False)
+            consumer.commit(offsets=[TopicPartition(TOPIC, *end) for end in ends.items()], asynchronous=False)
         except KafkaException as error:
             print(f"a commit failed, which at most repeats work: {error}", file=sys.stderr)
 
     def give_up_backlog(*_: object) -> None:
         # The next owner of the partitions continues at the committed offsets.
         backlog.clear()
+        uncommitted.clear()
         if is_corrected:
             received.intersection_update(processed)
 
     consumer.subscribe([TOPIC], on_revoke=give_up_backlog)
     while backlog or len(received) < len(ORDERS):
-        for message in consumer.consume(10, 0 if backlog else 0.1):
-            if message.error() is None:
-                backlog.append(message)
-                received.add(int(message.value()))
-                if not is_corrected:
-                    commit(message)
+        batch = consumer.consume(BATCH, 0 if backlog else 0.1)
+        batch = [message for message in batch if message.error() is None]
+        backlog.extend(batch)
+        received.update(int(message.value()) for message in batch)
+        if batch and not is_corrected:
+            commit(batch)
         if backlog:
-            message = backlog.popleft()
             time.sleep(WORK)
-            processed.add(int(message.value()))
-            if is_corrected:
-                commit(message)
+            uncommitted.append(backlog.popleft())
+            processed.add(int(uncommitted[-1].value()))
+        if is_corrected and len(uncommitted) >= BATCH:
+            commit(uncommitted)
+            uncommitted.clear()
     check("were never processed", set(ORDERS) - processed)
 
 
