@@ -179,6 +179,9 @@ impl Traffic {
     fn observe(&self, node: NodeId, observation: Observation, now: Now) {
         let served = match observation {
             Observation::Served(served) => served,
+            Observation::Counted { conn, counts } => {
+                return locked(&self.clients).add_counts(node, conn, &counts, now);
+            }
             Observation::Disconnected { conn, is_by_client } => {
                 return locked(&self.clients).disconnected(node, conn, is_by_client, now);
             }

@@ -52,7 +52,7 @@ pub use mutants::Mutants;
 pub use network::login::node::{NODE_LOGIN_PREFIX, NodeSecret};
 pub use network::login::scram_records;
 pub use node::Node;
-pub use observation::{FaultHit, Observation, ObservedDetail, RequestOutcome, ServedRequest};
+pub use observation::{FaultHit, Observation, ObservedDetail, RequestCounts, RequestOutcome, ServedRequest};
 pub use output::{Level, Output};
 pub use quota::meter::Window;
 pub use seed::Seed;

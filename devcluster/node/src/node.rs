@@ -95,6 +95,7 @@ impl Node {
     /// Handles an event. The resulting effects are returned by [`Node::poll_output`].
     pub fn handle(&mut self, event: Event, now: Now) {
         self.env.now = now;
+        self.env.conns.observer.now = now.mono;
         if self.env.has_stopped {
             return;
         }
@@ -111,7 +112,7 @@ impl Node {
                 for frame in self.env.mutes.remove(conn) {
                     self.unmuted_frame(conn, frame);
                 }
-                self.env.conns.observer.closed(conn, RequestOutcome::ClosedByClient);
+                self.env.conns.observe_close(conn, RequestOutcome::ClosedByClient);
                 let closed = self.env.conns.closed(conn);
                 self.connection_closed(closed);
             }
@@ -196,6 +197,7 @@ impl Node {
             self.env.login_failures.next_deadline(),
             self.env.mutes.next_deadline(),
             self.env.held.next_deadline(),
+            self.env.conns.observer.counts_due,
             self.has_long_task().then_some(self.env.now.mono),
             shutdown,
         ]
@@ -337,6 +339,7 @@ impl Node {
         self.env.tick_log();
         self.env.close_failed_logins();
         self.env.release_held();
+        self.env.conns.report_due_counts();
         self.with_quorum(|quorum| quorum.clean_snapshots());
         self.with_controller(|controller| controller.tick());
         self.registration.tick(&mut self.env, &self.quorum);

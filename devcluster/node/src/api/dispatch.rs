@@ -54,8 +54,12 @@ impl Node {
         {
             return broker.keep_early(conn, frame);
         }
-        self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
-        self.env.conns.observe_frame(conn, &frame, self.env.now);
+        // The hit of a fault rule is reported with its request.
+        let is_counted = !self.env.config.fault_rules.may_fire() && self.env.conns.count_frame(conn, &frame);
+        if !is_counted {
+            self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
+            self.env.conns.observe_frame(conn, &frame, self.env.now);
+        }
         if needs_gate && !self.gate(conn).admit(&frame) {
             return self.env.conns.observe_refusal(conn);
         }
@@ -76,7 +80,12 @@ impl Node {
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
         self.env.charge_request(self.quorum.image(), conn, &mut ctx, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
-            Ok(body) => self.inject_faults(conn, ctx, body, frame),
+            Ok(body) => {
+                if is_counted && let Body::Produce(request) = &body {
+                    self.env.conns.count_records(conn, request);
+                }
+                self.inject_faults(conn, ctx, body, frame);
+            }
             Err(error) => {
                 let reason = format!("unreadable {} from {client}: {error}", row.name);
                 self.env.answer(ctx.token, Answer::HangUp(reason));

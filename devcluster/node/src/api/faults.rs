@@ -125,7 +125,7 @@ fn refuse(ctx: &Context, body: &Body, error: ErrorCode) -> Answer {
             let throttle_time_ms = throttle_millis(ctx.throttle_time);
             let response: FetchResponse<Piece> =
                 FetchResponse { error, throttle_time_ms, ..FetchResponse::default() };
-            Answer::encoded(response.encode(ctx.correlation_id, ctx.version))
+            Answer::encoded(response.encode(ctx.correlation_id, ctx.version)).with_errors([error])
         }
         Body::Produce(_) => unreachable!("all errors of Produce belong to partitions"),
     }

@@ -20,7 +20,7 @@ use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
 use crate::fault_rules::effects::ResponseFault;
-use crate::observation::Observer;
+use crate::observation::{Counter, Observer};
 use crate::output::Output;
 use crate::quota::RequestQuota;
 
@@ -70,6 +70,7 @@ pub(crate) struct Conn {
     first_position: u64,
     /// Index of the request whose response a fault rule replaces by closing the connection.
     closes_at: Option<u64>,
+    pub(super) counter: Counter,
 }
 
 impl Conn {
@@ -124,6 +125,7 @@ impl Conns {
             answers,
             first_position: 0,
             closes_at: None,
+            counter: Counter::default(),
         };
         self.conns.insert(conn, state);
     }
@@ -164,6 +166,18 @@ impl Conns {
         let software = state.and_then(|state| state.software.as_deref()).unwrap_or("unknown library");
         let address = state.map_or_else(String::new, |state| format!(" at {}", state.remote.ip()));
         format!("client {client_id:?} ({software}){address}")
+    }
+
+    /// Returns a connection together with the observer.
+    pub(super) fn with_observer(&mut self, conn: ConnId) -> Option<(&mut Conn, &mut Observer)> {
+        Some((self.conns.get_mut(&conn)?, &mut self.observer))
+    }
+
+    /// Returns the connection of an unanswered request, its index there and its API key.
+    pub(super) fn place_of(&self, token: Token) -> Option<(ConnId, u64, i16)> {
+        let pending = self.pending.get(&token)?;
+        let Origin::Conn { conn, position } = pending.origin else { return None };
+        Some((conn, position, pending.api_key))
     }
 
     /// Returns the ids of all connections.
@@ -285,7 +299,7 @@ impl Conns {
                 return true;
             }
             let frame = state.answers.pop_front().flatten().expect("the front was just seen to be ready");
-            self.observer.sent(conn, state.first_position, &frame);
+            self.observer.sent(conn, state.first_position, &frame, &mut state.counter);
             state.first_position += 1;
             out.push_back(Output::Send { conn, frame });
         }

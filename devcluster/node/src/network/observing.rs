@@ -2,21 +2,83 @@
 
 use bytes::Bytes;
 use kr_wire::api::ApiKey;
+use kr_wire::batch::BatchHeader;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{self, RequestKind};
+use kr_wire::produce::ProduceRequest;
 use kr_wire::time::Now;
 
-use super::conns::Conns;
+use super::conns::{Conns, Token};
 use super::login::Stage;
 use super::login::node::offered_secret;
 use crate::event::ConnId;
-use crate::observation::{ObservedDetail, RequestOutcome, ServedRequest};
+use crate::observation::{Observation, ObservedDetail, RequestOutcome, ServedRequest};
 use crate::selection::{NODE_SOFTWARE, Source};
 
 /// API key and version in place of those of a frame without a header.
 const NO_HEADER: i16 = -1;
 
 impl Conns {
+    /// Counts a frame instead of observing it, if possible. Returns true in this case.
+    pub(crate) fn count_frame(&mut self, conn: ConnId, frame: &[u8]) -> bool {
+        let (ObservedDetail::Clients, Some(key)) = (self.observer.detail, frame.first_chunk()) else {
+            return false;
+        };
+        let key = i16::from_be_bytes(*key);
+        let Some((state, observer)) = self.with_observer(conn).filter(|(state, _)| state.counter.covers(key))
+        else {
+            return false;
+        };
+        let counts = observer.counts(conn, &mut state.counter);
+        *(if key == ApiKey::Produce as i16 { &mut counts.produces } else { &mut counts.fetches }) += 1;
+        counts.request_bytes += frame.len() as u64;
+        true
+    }
+
+    /// Counts the records of a frame that was counted.
+    pub(crate) fn count_records(&mut self, conn: ConnId, request: &ProduceRequest) {
+        let Some((state, observer)) = self.with_observer(conn) else { return };
+        let counts = observer.counts(conn, &mut state.counter);
+        for partition in request.topics.iter().flat_map(|topic| &topic.partitions) {
+            if let Some(Ok(batch)) = partition.records.as_deref().map(BatchHeader::parse) {
+                counts.records += u64::try_from(batch.count).unwrap_or(0);
+            }
+        }
+    }
+
+    /// Notes the errors in an encoded response.
+    pub(super) fn observe_errors(&mut self, token: Token, errors: Vec<ErrorCode>) {
+        let Some((conn, position, api_key)) = self.place_of(token) else { return };
+        let Some((state, observer)) = self.with_observer(conn) else { return };
+        if let Some(served) = observer.request(conn, position) {
+            served.errors = errors;
+        } else if state.counter.is_used {
+            state.counter.ended(api_key, false);
+            observer.counts(conn, &mut state.counter).failures.push((api_key, errors));
+        }
+    }
+
+    /// Reports the counted requests if they are due.
+    pub(crate) fn report_due_counts(&mut self) {
+        if self.observer.counts_due.is_some_and(|at| at <= self.observer.now) {
+            self.observer.counts_due = None;
+            std::mem::take(&mut self.observer.counted).into_iter().for_each(|conn| self.report_counts(conn));
+        }
+    }
+
+    fn report_counts(&mut self, conn: ConnId) {
+        if let Some(counts) = self.get_mut(conn).and_then(|state| state.counter.counts.take()) {
+            self.observer.reports.push_back(Observation::Counted { conn, counts });
+        }
+    }
+
+    /// Ends the observation of a connection that is about to be removed.
+    pub(crate) fn observe_close(&mut self, conn: ConnId, outcome: RequestOutcome) {
+        self.report_counts(conn);
+        self.observer.closed(conn, outcome);
+    }
+
     /// Starts to observe a frame, unless the level of detail leaves out its sender.
     pub(crate) fn observe_frame(&mut self, conn: ConnId, frame: &Bytes, now: Now) {
         let Some(state) = self.get(conn) else { return };
@@ -98,7 +160,7 @@ impl Conns {
     /// Ends the observation of all connections, because the node ends.
     pub(crate) fn observe_end(&mut self) {
         for conn in self.ids() {
-            self.observer.closed(conn, RequestOutcome::NodeEnded);
+            self.observe_close(conn, RequestOutcome::NodeEnded);
         }
     }
 

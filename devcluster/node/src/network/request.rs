@@ -91,6 +91,8 @@ pub(crate) enum Answer {
     Now(Box<ResponseKind>),
     /// Send this encoded response (Produce and Fetch).
     Frame(Frame<Piece>),
+    /// Send the encoded response in the answer, and report its errors.
+    WithErrors(Vec<ErrorCode>, Box<Answer>),
     /// Mute the connection for this time, and send the answer.
     Throttled(Duration, Box<Answer>),
     /// The response follows later. The request waits in a table with a deadline.
@@ -105,6 +107,17 @@ impl Answer {
     /// Sends a response.
     pub(crate) fn now(response: ResponseKind) -> Self {
         Self::Now(Box::new(response))
+    }
+
+    /// Adds the error codes of an encoded response, so that its observation does not have to decode it.
+    pub(crate) fn with_errors(self, codes: impl IntoIterator<Item = ErrorCode>) -> Self {
+        let mut errors = Vec::new();
+        for code in codes {
+            if !code.is_ok() && !errors.contains(&code) {
+                errors.push(code);
+            }
+        }
+        if errors.is_empty() { self } else { Self::WithErrors(errors, Box::new(self)) }
     }
 
     /// Sends an encoded response, or closes the connection if encoding failed.

@@ -25,6 +25,10 @@ impl Env {
         match answer {
             Answer::Now(response) => self.respond(token, *response),
             Answer::Frame(frame) => self.respond_frame(token, frame),
+            Answer::WithErrors(errors, answer) => {
+                self.conns.observe_errors(token, errors);
+                self.answer(token, *answer);
+            }
             Answer::Throttled(time, answer) => {
                 if let Some(conn) = self.conns.conn_of(token) {
                     self.mute(conn, time);
@@ -149,7 +153,7 @@ impl Env {
 
     /// Closes the connection of a client.
     pub(crate) fn close(&mut self, conn: ConnId) {
-        self.conns.observer.closed(conn, RequestOutcome::ClosedByNode);
+        self.conns.observe_close(conn, RequestOutcome::ClosedByNode);
         let closed = self.conns.closed(conn);
         self.local_events.push_back(LocalEvent::Closed(closed));
         self.out.push_back(Output::Close { conn });

@@ -3,8 +3,11 @@
 //! A node only keeps references to the encoded messages and notes how each request ended. The driver takes the reports
 //! with [`Node::poll_observation`](crate::Node::poll_observation), and all analysis happens outside of the node.
 
+mod counts;
 mod observer;
 mod served;
 
+pub(crate) use counts::Counter;
+pub use counts::RequestCounts;
 pub(crate) use observer::Observer;
 pub use served::{FaultHit, Observation, ObservedDetail, RequestOutcome, ServedRequest};

@@ -5,20 +5,22 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_log::Piece;
 use kr_metadata::image::Image;
-use kr_wire::api::ApiKey;
-use kr_wire::error_code::ErrorCode;
-use kr_wire::fetch::FetchResponse;
-use kr_wire::frame::{Frame, LENGTH_BYTES};
-use kr_wire::header;
+use kr_wire::frame::Frame;
 use kr_wire::ids::{Offset, TopicId};
 use kr_wire::message::ResponseKind;
-use kr_wire::produce::ProduceResponse;
+use kr_wire::time::Mono;
 
+use super::counts::{Counter, RequestCounts};
 use super::served::{Observation, ObservedDetail, RequestOutcome, ServedRequest};
-use crate::event::ConnId;
+use crate::event::{ConnId, Listener};
+use crate::selection::Source;
+
+/// Maximum time until counted requests are reported.
+const COUNTS_DELAY: Duration = Duration::from_millis(100);
 
 /// Observed requests of a node.
 #[derive(Debug, Default)]
@@ -29,6 +31,11 @@ pub(crate) struct Observer {
     pub(crate) topic_names: Arc<BTreeMap<TopicId, String>>,
     /// Offset of the metadata that the names come from.
     names_offset: Option<Offset>,
+    /// Connections whose counts have not been reported, and the time at which they must be.
+    pub(crate) counted: Vec<ConnId>,
+    pub(crate) counts_due: Option<Mono>,
+    /// Time of the current event.
+    pub(crate) now: Mono,
 }
 
 impl Observer {
@@ -38,6 +45,16 @@ impl Observer {
             self.topic_names =
                 Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect());
         }
+    }
+
+    /// Returns the counts of a connection, and schedules their report.
+    pub(crate) fn counts<'a>(&mut self, conn: ConnId, counter: &'a mut Counter) -> &'a mut RequestCounts {
+        counter.is_used = true;
+        counter.counts.get_or_insert_with(|| {
+            self.counted.push(conn);
+            self.counts_due.get_or_insert(self.now + COUNTS_DELAY);
+            RequestCounts::default()
+        })
     }
 
     pub(crate) fn arrived(&mut self, position: u64, request: Box<ServedRequest>) {
@@ -52,18 +69,30 @@ impl Observer {
     /// Notes the errors of a response.
     pub(crate) fn responded(&mut self, conn: ConnId, position: u64, version: i16, response: &ResponseKind) {
         if let Some(request) = self.request(conn, position) {
-            response.errors(version, |code| add_error(&mut request.errors, code));
+            response.errors(version, |code| {
+                if !request.errors.contains(&code) {
+                    request.errors.push(code);
+                }
+            });
         }
     }
 
     /// Ends a request whose response is sent. An empty frame stands for no response.
-    pub(crate) fn sent(&mut self, conn: ConnId, position: u64, frame: &Frame<Piece>) {
-        let Some(mut request) = self.open.remove(&(conn, position)) else { return };
+    pub(crate) fn sent(&mut self, conn: ConnId, position: u64, frame: &Frame<Piece>, counter: &mut Counter) {
+        let Some(mut request) = self.open.remove(&(conn, position)) else {
+            if counter.is_used {
+                self.counts(conn, counter).response_bytes +=
+                    frame.iter().map(Piece::len).sum::<usize>() as u64;
+            }
+            return;
+        };
         if frame.is_empty() && request.outcome == RequestOutcome::Answered {
             request.outcome = RequestOutcome::NoResponse;
         }
         request.response.clone_from(frame);
-        add_partition_errors(&mut request);
+        if request.source == Source::Client && request.listener == Listener::Broker {
+            counter.ended(request.header.api_key, !request.has_failed());
+        }
         self.reports.push_back(Observation::Served(request));
     }
 
@@ -96,28 +125,4 @@ impl Observer {
             self.reports.push_back(Observation::Disconnected { conn, is_by_client });
         }
     }
-}
-
-fn add_error(errors: &mut Vec<ErrorCode>, code: ErrorCode) {
-    if !code.is_ok() && !errors.contains(&code) {
-        errors.push(code);
-    }
-}
-
-/// Notes the errors of Produce and Fetch, whose handlers encode their responses themselves.
-fn add_partition_errors(request: &mut ServedRequest) -> Option<()> {
-    let (key, version) = (request.header.api_key, request.header.api_version);
-    if key == ApiKey::Produce as i16 {
-        let [Piece::Memory(frame)] = request.response.as_slice() else { return None };
-        let (_, length) = header::decode_response_header(key, version, frame.get(LENGTH_BYTES..)?).ok()?;
-        let response = ProduceResponse::decode(version, &frame.slice(LENGTH_BYTES + length..)).ok()?;
-        let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
-        partitions.for_each(|partition| add_error(&mut request.errors, partition.error));
-    } else if key == ApiKey::Fetch as i16 {
-        let response = FetchResponse::decode_outline(version, &request.response)?;
-        add_error(&mut request.errors, response.error);
-        let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
-        partitions.for_each(|partition| add_error(&mut request.errors, partition.error));
-    }
-    Some(())
 }

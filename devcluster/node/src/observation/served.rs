@@ -15,6 +15,7 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::time::Now;
 use serde::{Deserialize, Serialize};
 
+use super::counts::RequestCounts;
 use crate::event::{ConnId, Listener};
 use crate::fault_rules::FaultAction;
 use crate::selection::{Source, Subject};
@@ -25,7 +26,7 @@ pub enum ObservedDetail {
     /// No requests.
     #[default]
     Off,
-    /// Requests of clients, without their subjects and topic names.
+    /// Requests of clients, without their subjects and topic names. Most Produce and Fetch requests are only counted.
     Clients,
     /// Requests of clients and of `kr`, with their subjects and topic names.
     Trace,
@@ -38,6 +39,13 @@ pub enum ObservedDetail {
 pub enum Observation {
     /// A request has ended.
     Served(Box<ServedRequest>),
+    /// Requests of a client were only counted. A report of one of its requests on this connection came before.
+    Counted {
+        /// The connection.
+        conn: ConnId,
+        /// Requests since the last report.
+        counts: RequestCounts,
+    },
     /// A connection has ended, after all its requests.
     Disconnected {
         /// The connection.

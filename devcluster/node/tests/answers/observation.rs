@@ -88,6 +88,26 @@ fn errors_of_single_partitions_are_reported_next_to_records() {
 }
 
 #[test]
+fn without_a_trace_produce_requests_are_only_counted_until_one_fails() {
+    let (mut solo, conn) = start(&FaultRules::default());
+    solo.node().observe(ObservedDetail::Clients);
+    (0..5).for_each(|_| send(&mut solo, conn, 12, produce(1, &[0])));
+    let [first] = &served(&mut solo)[..] else { panic!() };
+    solo.run_for(Duration::from_secs(1));
+    let Some(Observation::Counted { counts, .. }) = solo.node().poll_observation() else { panic!() };
+    assert_eq!((counts.produces, counts.records), (4, 4));
+    let sizes = [first.request_bytes, first.response_bytes()].map(|size| 4 * size as u64);
+    assert_eq!([counts.request_bytes, counts.response_bytes], sizes);
+
+    (0..2).for_each(|_| send(&mut solo, conn, 12, produce(1, &[9])));
+    let errors = vec![ErrorCode::UNKNOWN_TOPIC_OR_PARTITION];
+    assert_eq!(endings(&mut solo), [(RequestOutcome::Answered, errors.clone())]);
+    solo.handle(Event::Closed { conn });
+    let Some(Observation::Counted { counts, .. }) = solo.node().poll_observation() else { panic!() };
+    assert_eq!((counts.produces, counts.failures), (1, vec![(0, errors)]));
+}
+
+#[test]
 fn requests_without_a_response_are_reported_with_their_ending() {
     let (mut solo, conn) = start(&FaultRules::default());
     let other = solo.open(BROKER);

@@ -94,6 +94,13 @@ impl Errors {
         }
     }
 
+    /// Counts a failed request of which only the error codes are known.
+    pub(super) fn add_codes(&mut self, api_key: i16, codes: &[ErrorCode], now: Now) {
+        let unusual = || codes.iter().filter(|code| !ORDINARY.contains(code));
+        self.failed_requests += u64::from(unusual().next().is_some());
+        unusual().for_each(|code| self.run_of(api_key, Problem::Code(*code), now).add(false, now));
+    }
+
     fn run_of(&mut self, api_key: i16, problem: Problem, now: Now) -> &mut ErrorRun {
         if let Some(known) = self.runs.iter().position(|run| run.api_key == api_key && run.problem == problem)
         {

@@ -1,6 +1,6 @@
 //! Table of the clients of a cluster, connected or not, with their rates and findings.
 //!
-//! The table sees every request of every client, so counting one must be cheap: it decodes only the APIs that a finding
+//! The table is always on, so counting a request must be cheap: it decodes only the APIs that a finding
 //! needs. Each finding has its own file with its thresholds. All memory is bounded.
 
 mod client;
@@ -17,7 +17,7 @@ mod windows;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_node::{ConnId, ServedRequest};
+use kr_node::{ConnId, RequestCounts, ServedRequest};
 use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 use kr_wire::message::RequestKind;
@@ -26,7 +26,7 @@ use kr_wire::time::{Mono, Now};
 use self::client::{ClientIdentity, ClientStats};
 use self::commits::CommitRun;
 use self::metadata::AskedMetadata;
-use self::producing::{SINGLE_USE_PRODUCERS, Written};
+use self::producing::{ConnWrites, SINGLE_USE_PRODUCERS};
 use self::rebalances::{MemberEvent, Membership, Rebalances};
 use self::report::ClientList;
 use self::windows::Amounts;
@@ -54,7 +54,7 @@ struct ClientConn {
     /// API keys of the requests until then.
     early_requests: Vec<i16>,
     software: Option<(String, String)>,
-    written: Written,
+    written: ConnWrites,
     commits: CommitRun,
     metadata: AskedMetadata,
     /// Group for which the connection carries heartbeats.
@@ -116,6 +116,27 @@ impl ClientTable {
         if let Some(event) = event {
             conn.group = (event.membership == Membership::Alive).then(|| event.group.clone());
             self.member_event(key, number, event, now);
+        }
+    }
+
+    /// Adds Produce and Fetch requests that a node has only counted.
+    pub fn add_counts(&mut self, node: NodeId, conn: ConnId, counts: &RequestCounts, now: Now) {
+        let Some(conn) = self.conns.get_mut(&(node, conn)) else { return };
+        let Some(client) = conn.client.and_then(|number| self.clients.get_mut(&number)) else { return };
+        let RequestCounts { produces, fetches, records, request_bytes, response_bytes, .. } = *counts;
+        for (api, count) in [(ApiKey::Produce, produces), (ApiKey::Fetch, fetches)] {
+            if count > 0 {
+                *client.requests.entry(api as i16).or_default() += count;
+            }
+        }
+        client.last_seen = now;
+        let requests = produces + fetches;
+        client
+            .rates
+            .add(now.mono, Amounts { requests, records, bytes_in: request_bytes, bytes_out: response_bytes });
+        client.producing.add_records(records, &mut conn.written, now);
+        for (api_key, codes) in &counts.failures {
+            client.errors.add_codes(*api_key, codes, now);
         }
     }
 

@@ -25,12 +25,20 @@ const KNOWN_PRODUCERS: usize = 32;
 
 /// Records that one connection has carried.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) enum Written {
+enum Written {
     #[default]
     Nothing,
     /// One record, which was the first of its producer in its partition.
     FirstRecord(Option<ProducerId>),
     More,
+}
+
+/// Writes on one connection, with the settings of the last one.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ConnWrites {
+    written: Written,
+    acks: i16,
+    is_idempotent: bool,
 }
 
 /// Records that were produced with a risky setting.
@@ -62,7 +70,7 @@ pub(super) struct Producing {
 
 impl Producing {
     /// Counts a Produce request. Returns the number of its records.
-    pub(super) fn add(&mut self, served: &ServedRequest, written: &mut Written, now: Now) -> u64 {
+    pub(super) fn add(&mut self, served: &ServedRequest, conn: &mut ConnWrites, now: Now) -> u64 {
         let Ok(request) = ProduceRequest::decode(served.header.api_version, &served.request) else {
             return 0;
         };
@@ -71,25 +79,37 @@ impl Producing {
         let before = self.records;
         for batch in batches {
             let count = u64::try_from(batch.count).unwrap_or(0);
-            self.records += count;
-            if request.acks == 0 {
-                self.without_acks.add(count, now.wall_ms);
-            } else if batch.producer_id.is_none() {
-                self.without_idempotence.add(count, now.wall_ms);
-                self.has_leader_acks |= request.acks == 1;
+            let is_first = matches!(conn.written, Written::Nothing)
+                && count == 1
+                && batch.base_sequence.unwrap_or(0) == 0
+                && !served.has_failed();
+            (conn.acks, conn.is_idempotent) = (request.acks, batch.producer_id.is_some());
+            self.add_records(count, conn, now);
+            if is_first {
+                conn.written = Written::FirstRecord(batch.producer_id);
             }
-            let is_first = count == 1 && batch.base_sequence.unwrap_or(0) == 0 && !served.has_failed();
-            *written = match written {
-                Written::Nothing if is_first => Written::FirstRecord(batch.producer_id),
-                _ => Written::More,
-            };
         }
         self.records - before
     }
 
+    /// Counts records that have the same settings as the last ones on their connection.
+    pub(super) fn add_records(&mut self, count: u64, conn: &mut ConnWrites, now: Now) {
+        if count == 0 {
+            return;
+        }
+        conn.written = Written::More;
+        self.records += count;
+        if conn.acks == 0 {
+            self.without_acks.add(count, now.wall_ms);
+        } else if !conn.is_idempotent {
+            self.without_idempotence.add(count, now.wall_ms);
+            self.has_leader_acks |= conn.acks == 1;
+        }
+    }
+
     /// Handles a connection that the client has closed.
-    pub(super) fn closed(&mut self, written: Written, opened: Mono, now: Now) {
-        let Written::FirstRecord(producer) = written else { return };
+    pub(super) fn closed(&mut self, conn: ConnWrites, opened: Mono, now: Now) {
+        let Written::FirstRecord(producer) = conn.written else { return };
         let new_id = producer.filter(|id| !self.known_producers.contains(id));
         // Connections that overlap may belong to one producer.
         let is_successor = opened >= self.last_closed && now.mono - opened <= SINGLE_USE_LIFETIME;

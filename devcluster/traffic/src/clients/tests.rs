@@ -142,6 +142,20 @@ fn acks_and_idempotence_are_read_from_produce_requests() {
 }
 
 #[test]
+fn counted_requests_have_the_settings_of_their_connection() {
+    let bench = repeated(10, 10, |bench, index| {
+        bench.send(index, produce(0, &[b"a"], None));
+        let failures = vec![(0, vec![ErrorCode::MESSAGE_TOO_LARGE])];
+        let counts = RequestCounts { produces: 2, records: 4, failures, ..RequestCounts::default() };
+        bench.table.add_counts(NODE, ConnId(index), &counts, bench.now);
+        bench.close(index);
+    });
+    assert_eq!(bench.findings(), [NoAcks, RepeatedError]);
+    assert!(bench.evidence().starts_with("produced 50 records with acks=0"));
+    assert_eq!((bench.clients()[0].requests["Produce"], bench.clients()[0].failed_requests), (30, 10));
+}
+
+#[test]
 fn producers_with_numbered_ids_and_one_record_each_become_one_row() {
     let bench = repeated(5000, 10, |bench, index| {
         bench.client_id = format!("producer-{index}");

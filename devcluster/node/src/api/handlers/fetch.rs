@@ -34,7 +34,7 @@ pub(crate) fn handle(
         Err(error) => {
             let response: FetchResponse<Piece> =
                 FetchResponse { error, throttle_time_ms, ..FetchResponse::default() };
-            return Answer::encoded(response.encode(ctx.correlation_id, ctx.version));
+            return Answer::encoded(response.encode(ctx.correlation_id, ctx.version)).with_errors([error]);
         }
     };
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));

@@ -32,7 +32,8 @@ const FIRST_WITH_LEADER: i16 = 16;
 const SENT_FROM_FILE_BYTES: usize = 64 * 1024;
 
 fn encode(response: &FetchResponse<Piece>, correlation_id: i32, version: i16) -> Answer {
-    Answer::encoded(response.encode(correlation_id, version))
+    let errors = response.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error);
+    Answer::encoded(response.encode(correlation_id, version)).with_errors(errors)
 }
 
 /// Records the progress of a follower, which can advance high watermarks and expand ISRs.

@@ -101,7 +101,8 @@ pub(crate) fn append(
 }
 
 fn encode(response: &ProduceResponse, correlation_id: i32, version: i16) -> Answer {
-    Answer::encoded(response.encode(correlation_id, version))
+    let errors = response.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error);
+    Answer::encoded(response.encode(correlation_id, version)).with_errors(errors)
 }
 
 /// Request data that applies to all batches.
