@@ -45,7 +45,7 @@ fn broker_of_a_secured_cluster_is_replaced_without_losing_records() {
     user.done(&["dev", "add-user", "billing"]);
     let added = user.item(&words("dev node add --set log.retention.ms=30d"));
     assert_eq!((&added["id"], &added["state"]), (&2.into(), &"running".into()));
-    assert!(user.done(&words("broker config get 2 log.retention.ms -o json")).contains("2592000000"));
+    assert!(user.done(&words("broker config get 2 --all -o json")).contains("2592000000"));
 
     let (code, error) = user.fails(&words("dev node remove 1"));
     assert!(code == 6 && error.contains("replicas of 2 partitions") && error.contains("drain 1"), "{error}");

@@ -24,7 +24,7 @@ fn clusters_from_a_snapshot_have_its_state_and_share_nothing() {
     let user = User::new();
     let original = user.item(&words("dev up -d --port 0 --secure scram --quorum dynamic --topic orders:3:3"));
     user.produce_with(&["orders", "--txn", "loader"], 0..100);
-    user.done(&words("consume orders --group billing -n 100"));
+    user.done(&words("consume orders --group billing --commit -n 100"));
     let saved = user.item(&words("dev snapshot save seeded"));
     assert_eq!((&saved["topics"], &saved["nodes"]), (&1.into(), &3.into()));
     let directory = Path::new(saved["directory"].as_str().expect("a path"));
