@@ -96,6 +96,9 @@ impl Login {
             }
             Some(security)
         };
-        self.mechanisms.iter().filter_map(attempt).collect()
+        // SCRAM-SHA-512 is the default of `kr user set`. Trying another one first would log a failed login.
+        let mut mechanisms = self.mechanisms.clone();
+        mechanisms.sort_by_key(|name| *name != "SCRAM-SHA-512");
+        mechanisms.iter().filter_map(attempt).collect()
     }
 }
