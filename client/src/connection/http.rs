@@ -98,10 +98,12 @@ where
         }
     };
     // No task is spawned, so that the connection closes when the caller gives up.
+    tokio::pin!(response);
     tokio::select! {
         biased;
-        response = response => response,
-        Err(error) = connection => Err(explain(error)),
+        response = &mut response => response,
+        // A server may close abruptly after a complete response.
+        Err(error) = connection => response.await.map_err(|_| explain(error)),
     }
 }
 
