@@ -15,7 +15,7 @@ CLIENT = Client("confluent-kafka", CLIENTS["confluent-kafka"][0])
 SEEDS = range(1, 21)
 BUGGY_SEEDS = SEEDS[:5]
 # Number of clusters that run side by side. They mostly wait.
-PARALLEL = 10
+PARALLEL = min(3 * (os.cpu_count() or 1), 12)
 # Exit code of an application whose result is wrong.
 WRONG = 3
 
@@ -36,10 +36,15 @@ class ChaosSuite(unittest.TestCase):
         def chaos(version, seed):
             return pool.submit(self.outcome, application, version, ["--chaos", "--seed", seed, *options])
 
-        with concurrent.futures.ThreadPoolExecutor(PARALLEL) as pool:
-            undisturbed = pool.submit(self.outcome, application, "buggy", [])
-            buggy = {seed: chaos("buggy", seed) for seed in BUGGY_SEEDS}
-            corrected = {seed: chaos("corrected", seed) for seed in SEEDS}
+        pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
+        undisturbed = pool.submit(self.outcome, application, "buggy", [])
+        buggy = {seed: chaos("buggy", seed) for seed in BUGGY_SEEDS}
+        corrected = {seed: chaos("corrected", seed) for seed in SEEDS}
+        try:
+            concurrent.futures.wait([undisturbed, *buggy.values(), *corrected.values()])
+        finally:
+            # After an interrupt, the runs that still wait must not start.
+            pool.shutdown(cancel_futures=True)
         code, _, output = undisturbed.result()
         self.assertEqual(0, code, f"the bug shows without faults\n{output}")
         for seed, future in buggy.items():
