@@ -31,7 +31,7 @@ const MESSAGE_MAX_BYTES: u64 = 1 << 20;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum SupervisorMessage {
-    Ready(ReadyCluster),
+    Ready(Box<ReadyCluster>),
     Failed { exit: u8, message: String, hints: Vec<String> },
 }
 
@@ -63,7 +63,7 @@ pub(super) async fn start_supervisor(
     match word {
         Ok(SupervisorMessage::Ready(mut ready)) => {
             ready.ready_ms = began.elapsed().as_millis() as u64;
-            Ok(ready)
+            Ok(*ready)
         }
         Ok(SupervisorMessage::Failed { exit, message, hints }) => {
             let error = CliError::new(kind_of(exit), message);
@@ -123,7 +123,7 @@ pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
     let launch: Launch = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
     let mut signals = take_signals()?;
     let (word, cluster) = match start(&launch, &mut signals, context, began).await {
-        Ok((ready, cluster)) => (SupervisorMessage::Ready(ready), cluster),
+        Ok((ready, cluster)) => (SupervisorMessage::Ready(Box::new(ready)), cluster),
         Err(error) => (failed(&error), None),
     };
     let line = json::line(&word).map_err(CliError::json)?;

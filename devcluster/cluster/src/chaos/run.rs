@@ -164,7 +164,7 @@ impl Player {
 
     async fn perform(&mut self, step: &Step) -> Result<(), String> {
         let hits = match &step.action {
-            StepAction::Rule(rule) => return self.add_rule(step.kind, rule.clone()).await.map(drop),
+            StepAction::Rule(rule) => return self.add_rule(step.kind, (**rule).clone()).await.map(drop),
             StepAction::Fault(fault, duration) => self.inject(fault, *duration).await.map(|()| 1)?,
             StepAction::Rebalance => {
                 let groups = self.cluster.rebalance(None).await.map_err(|error| error.to_string())?;
@@ -213,7 +213,7 @@ impl Player {
 /// Returns the rule of a step that begins with the schedule.
 fn opening_rule(step: &Step) -> Option<&FaultRule> {
     match &step.action {
-        StepAction::Rule(rule) if step.at.is_zero() => Some(rule),
+        StepAction::Rule(rule) if step.at.is_zero() => Some(&**rule),
         _ => None,
     }
 }

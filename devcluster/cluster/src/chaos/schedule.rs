@@ -100,7 +100,7 @@ pub struct Step {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum StepAction {
     /// A rule with a duration.
-    Rule(FaultRule),
+    Rule(Box<FaultRule>),
     Fault(Fault, Duration),
     Rebalance,
 }
@@ -162,12 +162,7 @@ struct Round<'a> {
 }
 
 impl Round<'_> {
-    fn episode(
-        &mut self,
-        span: RangeInclusive<u64>,
-        outage: RangeInclusive<u64>,
-        faults: &mut Vec<NodeFault>,
-    ) {
+    fn episode(&mut self, span: RangeInclusive<u64>, outage: RangeInclusive<u64>, faults: &mut [NodeFault]) {
         let (start, calm) = (*span.start(), span.end() - CALM_MS);
         let outage = self.time(outage);
         let code = self.pick(&[ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
@@ -249,7 +244,7 @@ impl Round<'_> {
     }
 
     fn add_rule(&mut self, at: u64, kind: ChaosKind, rule: FaultRule, duration: u64) {
-        self.add(at, kind, StepAction::Rule(FaultRule { duration_ms: Some(duration), ..rule }));
+        self.add(at, kind, StepAction::Rule(Box::new(FaultRule { duration_ms: Some(duration), ..rule })));
     }
 
     fn add(&mut self, at: u64, kind: ChaosKind, action: StepAction) {

@@ -28,6 +28,9 @@ pub(super) enum Item<'a> {
 /// Function that accepts or rejects an item.
 pub(super) type Check<'a> = &'a dyn Fn(Item<'_>) -> Result<(), Rejection>;
 
+/// Check of one partition. It gets the group only for OffsetFetch, which can have several.
+type PartitionCheck<'a> = &'a dyn Fn(Option<&str>, TopicRef, i32) -> Result<(), Rejection>;
+
 /// Removes and returns the items that `check` rejects.
 pub(super) fn take_rejected(request: &mut RequestKind, check: Check<'_>) -> Vec<RejectedItem> {
     macro_rules! lists {
@@ -121,10 +124,10 @@ fn take_from_several_lists(request: &mut RequestKind, check: Check<'_>) -> Vec<R
     }
 }
 
-/// Removes and returns the partitions that `check` rejects. It gets the group only for OffsetFetch, which can have several.
+/// Removes and returns the partitions that `check` rejects.
 pub(super) fn take_rejected_partitions(
     request: &mut RequestKind,
-    check: &dyn Fn(Option<&str>, TopicRef, i32) -> Result<(), Rejection>,
+    check: PartitionCheck<'_>,
 ) -> Vec<RejectedItem> {
     let by_name = |name: &TopicName| TopicRef::Name(name.0.clone());
     macro_rules! lists {
@@ -160,7 +163,7 @@ pub(super) fn take_rejected_partitions(
 
 fn take_rejected_offsets(
     request: &mut OffsetFetchRequest,
-    check: &dyn Fn(Option<&str>, TopicRef, i32) -> Result<(), Rejection>,
+    check: PartitionCheck<'_>,
 ) -> Vec<RejectedItem> {
     let mut rejected = Vec::new();
     if let Some(topics) = &mut request.topics {
