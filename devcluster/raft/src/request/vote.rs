@@ -32,6 +32,7 @@ impl Raft {
         let ballot = Ballot {
             candidate: request.candidate,
             pre_vote: request.pre_vote,
+            now: self.now.mono,
             is_up_to_date: self.log.is_covered_by(request.last_epoch, request.last_offset)
                 || mutant!(self.config, votes_ignore_log),
         };

@@ -28,8 +28,10 @@ pub(crate) struct Follower {
 
 impl Follower {
     /// Returns true if the leader seems to be alive.
-    pub(crate) fn is_leader_alive(&self) -> bool {
-        self.has_fetched && self.suspected_until.is_none()
+    ///
+    /// An observer stays a follower after the fetch deadline, but may be a voter that has not fetched its addition yet.
+    pub(crate) fn is_leader_alive(&self, now: Mono) -> bool {
+        self.has_fetched && self.suspected_until.is_none() && now <= self.fetch_deadline
     }
 
     /// Returns the time at which a voter starts an election.
