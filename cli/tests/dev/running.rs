@@ -22,7 +22,8 @@ fn options_that_require_a_restart_are_rejected() {
             let (code, message) = user.fails(&[&["dev", "up", option], options].concat());
             assert_eq!(code, 1, "{message}");
             assert!(message.starts_with(&format!("error: {refused}")), "{message}");
-            assert!(message.contains("\nhint: run `kr dev down --name dev` first"), "{message}");
+            let remedy = if option == "-n5" { "use `kr dev node add" } else { "run `kr dev down" };
+            assert!(message.contains(&format!("\nhint: {remedy} --name dev`")), "{message}");
         }
     }
     let same = user.item(&["dev", "up", "-n1", "--set=num.partitions=2", "--topic=orders"]);

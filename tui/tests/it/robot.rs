@@ -57,6 +57,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("copy-record", "4 r J", "no record is selected"),
     ("all-partitions", "5 r a", "kr consume pay.settled.v2 --tail"),
     ("uncommitted", "4 r u", "with uncommitted"),
+    ("raw", "4 r v", "as stored"),
     ("ctx", "ctrl-x", "Contexts"),
     ("pause", "space", "PAUSED at 12:04:31 (-0ms)"),
     ("earlier", "[", "PAUSED at"),
