@@ -4,21 +4,35 @@
 //! and its positions, all as zigzag varints. The path `[0]` is shortened to the length 0.
 
 use prost::encoding::{decode_varint, encode_varint};
-use prost_reflect::{FileDescriptor, MessageDescriptor};
+use prost_reflect::{DynamicMessage, FileDescriptor, MessageDescriptor};
 
 use crate::error::DataError;
+use crate::limits::MAX_DEPTH;
 
 /// Lowest first byte of a field. A lower byte can only be the length of a path.
 const LOWEST_TAG: u8 = 8;
 
-/// Returns the message that the start of `bytes` names, and the bytes after the indexes.
+/// Returns the message that the start of `bytes` names, and the bytes after the indexes. `data` is the message if the
+/// indexes are in a header.
 pub(super) fn read<'a>(
     file: &FileDescriptor,
     bytes: &'a [u8],
+    data: Option<&[u8]>,
 ) -> Result<(MessageDescriptor, &'a [u8]), DataError> {
     let mut rest = bytes;
-    if let Some(message) = follow(file, &mut rest) {
-        return Ok((message, rest));
+    if let Some(path) = read_path(&mut rest) {
+        // Confluent's JavaScript serializer registers the entries of maps, but unlike Python's does not count them.
+        let fits = |message: &MessageDescriptor| {
+            DynamicMessage::decode(message.clone(), data.unwrap_or(rest))
+                .is_ok_and(|value| value.unknown_fields().next().is_none())
+        };
+        match (follow(file, &path, |_| true), follow(file, &path, |nested| !nested.is_map_entry())) {
+            (Some(all), Some(declared)) if all != declared && !fits(&all) && fits(&declared) => {
+                return Ok((declared, rest));
+            }
+            (Some(message), _) | (None, Some(message)) => return Ok((message, rest)),
+            (None, None) => {}
+        }
     }
     // The serializer of KafkaJS writes no indexes.
     let first = file.messages().next().filter(|_| bytes.first().is_none_or(|&byte| byte >= LOWEST_TAG));
@@ -38,22 +52,29 @@ pub(super) fn skip(bytes: &[u8]) -> &[u8] {
     }
 }
 
-fn follow(file: &FileDescriptor, bytes: &mut &[u8]) -> Option<MessageDescriptor> {
+fn read_path(bytes: &mut &[u8]) -> Option<Vec<usize>> {
     let mut next = || {
         let zigzag = decode_varint(bytes).ok().filter(|value| value.is_multiple_of(2))?;
         usize::try_from(zigzag / 2).ok()
     };
-    let length = next()?;
-    let mut message = file.messages().nth(if length == 0 { 0 } else { next()? })?;
-    for _ in 1..length {
-        let position = next()?;
-        // Confluent's JavaScript serializer registers the entries of maps, but does not count them.
-        let is_declared = |nested: &MessageDescriptor| !nested.is_map_entry();
-        let counted = message.child_messages().nth(position).filter(is_declared);
-        let nested = counted.or_else(|| message.child_messages().filter(is_declared).nth(position))?;
-        message = nested;
+    match next()? {
+        0 => Some(vec![0]),
+        length @ ..=MAX_DEPTH => (0..length).map(|_| next()).collect(),
+        _ => None,
     }
-    Some(message)
+}
+
+/// Returns the message at the end of a path whose positions count only some of the nested messages.
+fn follow(
+    file: &FileDescriptor,
+    path: &[usize],
+    is_counted: fn(&MessageDescriptor) -> bool,
+) -> Option<MessageDescriptor> {
+    let (first, nested) = path.split_first()?;
+    let step = |message: MessageDescriptor, position: &usize| {
+        message.child_messages().filter(is_counted).nth(*position)
+    };
+    nested.iter().try_fold(file.messages().nth(*first)?, step).filter(|message| !message.is_map_entry())
 }
 
 /// Appends the indexes of `message`.

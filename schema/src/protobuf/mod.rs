@@ -127,7 +127,7 @@ impl ProtobufSchema {
         let bytes = frame.header_rest.unwrap_or(frame.data);
         let (message, rest) = match chosen {
             Some(message) => (message.clone(), indexes::skip(bytes)),
-            None => indexes::read(&self.indexed_file(), bytes)?,
+            None => indexes::read(&self.indexed_file(), bytes, frame.header_rest.map(|_| frame.data))?,
         };
         Ok((message, if frame.header_rest.is_some() { frame.data } else { rest }))
     }

@@ -153,6 +153,21 @@ fn indexes_count_a_map_entry_only_if_the_descriptor_was_registered() {
 }
 
 #[test]
+fn data_decides_between_two_ways_to_count_map_entries() {
+    let schema = proto3(
+        "message M { repeated TagsEntry tags = 1;
+         message TagsEntry { option map_entry = true; string key = 1; string value = 2; }
+         message A { int32 a = 1; } message B { int32 b = 2; } }",
+    );
+    for (tag, wanted) in [(8, "M.A"), (16, "M.B")] {
+        let data = [0, 0, 0, 0, 1, 4, 0, 2, tag, 5];
+        let frame = Frame::read(&data, None).unwrap();
+        let found = schema.decode_frame(&frame, &Message::default(), JsonStyle::Readable, &mut Vec::new());
+        assert_eq!(found.unwrap().name(), Some(wanted));
+    }
+}
+
+#[test]
 fn frames_are_read_with_any_form_of_indexes() {
     let schema = proto3("message A { int32 a = 1; } message B { int32 b = 1; }");
     let read = |indexes: &[u8], chosen: &Message| {

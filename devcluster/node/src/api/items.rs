@@ -161,10 +161,7 @@ pub(super) fn take_rejected_partitions(
     }
 }
 
-fn take_rejected_offsets(
-    request: &mut OffsetFetchRequest,
-    check: PartitionCheck<'_>,
-) -> Vec<RejectedItem> {
+fn take_rejected_offsets(request: &mut OffsetFetchRequest, check: PartitionCheck<'_>) -> Vec<RejectedItem> {
     let mut rejected = Vec::new();
     if let Some(topics) = &mut request.topics {
         rejected = split_partitions(
