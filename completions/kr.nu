@@ -11,6 +11,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -32,6 +33,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -43,6 +45,10 @@ module completions {
 
   def "nu-complete kr dev up roles" [] {
     [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev up quorum" [] {
+    [ "static" "dynamic" ]
   }
 
   def "nu-complete kr dev up profile" [] {
@@ -67,19 +73,29 @@ module completions {
     --nodes(-n): string       # Number of brokers [default: 3]
     --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
     --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --quorum: string@"nu-complete kr dev up quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
+    --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
     --topic: string           # Create this topic if it does not exist; may be repeated
+    --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
+    --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
     --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
-    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    --port: string            # Port of the first broker; the others follow; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --ephemeral               # Delete the cluster when it stops
@@ -102,6 +118,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -134,6 +151,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -141,6 +159,81 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev run roles" [] {
+    [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev run quorum" [] {
+    [ "static" "dynamic" ]
+  }
+
+  def "nu-complete kr dev run profile" [] {
+    [ "fast" "real" ]
+  }
+
+  def "nu-complete kr dev run secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev run wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
+  def "nu-complete kr dev run faults" [] {
+    [ "outage" "reject" "lost-ack" "error" "delay" "rebalance" "node" "all" ]
+  }
+
+  # Run a command with a temporary cluster
+  export extern "kr dev run" [
+    --nodes(-n): string       # Number of brokers [default: 3]
+    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
+    --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --quorum: string@"nu-complete kr dev run quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --racks: string           # Rack names, assigned to the brokers in turn
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
+    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
+    --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
+    --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
+    --user: string            # Give the command the credentials of this user [default: admin]
+    --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
+    --seed: string            # Repeat the schedule of this seed [default: random]
+    --faults: string@"nu-complete kr dev run faults" # Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all but reject]
+    --context(-c): string     # Context to use, see `kr context list`
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+    ...command: string        # Command with its arguments
   ]
 
   def "nu-complete kr dev status output" [] {
@@ -165,6 +258,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -196,6 +290,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -205,41 +300,18 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr dev run roles" [] {
-    [ "combined" "separate" ]
+  def "nu-complete kr dev list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  def "nu-complete kr dev run profile" [] {
-    [ "fast" "real" ]
-  }
-
-  def "nu-complete kr dev run secure" [] {
-    [ "tls" "mtls" "plain" "scram" "oauth" ]
-  }
-
-  def "nu-complete kr dev run wrong_certificate" [] {
-    [ "expired" "host-name" "authority" ]
-  }
-
-  # Run a command with a temporary cluster
-  export extern "kr dev run" [
-    --nodes(-n): string       # Number of brokers [default: 3]
-    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
-    --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --topic: string           # Create this topic if it does not exist; may be repeated
-    --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
-    --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
-    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
-    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
-    --user: string            # Give the command the credentials of this user [default: admin]
-    --context(-c): string     # Context to use, see `kr context list`
+  # List local clusters
+  export extern "kr dev list" [
+    --output(-o): string@"nu-complete kr dev list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -249,13 +321,292 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  # Add and remove nodes of a running cluster, or replace their disks
+  export extern "kr dev node" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev node add roles" [] {
+    [ "broker" "controller" "combined" ]
+  }
+
+  def "nu-complete kr dev node add output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add a broker or a controller
+  export extern "kr dev node add" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --roles: string@"nu-complete kr dev node add roles" # Roles of the node, as in process.roles; a controller needs a dynamic quorum
+    --id: string              # Id of the node [default: the next one; from 101 for a controller]
+    --rack: string            # Rack of a broker [default: the rack with the fewest brokers]
+    --port: string            # Port of the broker, or of a node that is only a controller; 0 selects any [default: the next free one]
+    --set: string             # Set a Kafka property on this node; may be repeated
+    --output(-o): string@"nu-complete kr dev node add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    ...command: string        # Command with its arguments
+  ]
+
+  def "nu-complete kr dev node remove output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Stop and unregister a node, and delete its directories
+  export extern "kr dev node remove" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev node remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    node: string              # Id of the node
+  ]
+
+  def "nu-complete kr dev node replace-disk output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Restart a node with empty directories, as after the loss of its disks
+  export extern "kr dev node replace-disk" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --allow-data-loss         # Replace it even if records or the majority of the quorum are lost
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr dev node replace-disk output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    node: string              # Id of the node
+  ]
+
+  # Save the state of a cluster, and start clusters from it
+  export extern "kr dev snapshot" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev snapshot save output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Save the nodes, settings and data of a running or stopped cluster under a name
+  export extern "kr dev snapshot save" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr dev snapshot save output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    snapshot: string          # Name of the snapshot
+  ]
+
+  def "nu-complete kr dev snapshot restore output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Give a cluster the state of a snapshot, and start it
+  export extern "kr dev snapshot restore" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr dev snapshot restore output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    snapshot: string          # Name of the snapshot
+  ]
+
+  def "nu-complete kr dev snapshot list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the snapshots
+  export extern "kr dev snapshot list" [
+    --output(-o): string@"nu-complete kr dev snapshot list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev snapshot delete output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delete snapshots; clusters that began with them keep their data
+  export extern "kr dev snapshot delete" [
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr dev snapshot delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...snapshots: string      # Names of the snapshots
   ]
 
   # Show the logs of nodes
@@ -272,6 +623,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -280,6 +632,673 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
+  ]
+
+  def "nu-complete kr dev trace output" [] {
+    [ "text" "json" ]
+  }
+
+  def "nu-complete kr dev trace from" [] {
+    [ "client" "kr" "node" ]
+  }
+
+  # Print the requests of clients as they happen
+  export extern "kr dev trace" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --errors                  # Only show requests that failed, got no response, or were hit by a fault rule
+    --exclude-api: string     # Do not show these APIs
+    --max-requests(-n): string # Stop after N requests; exit with code 3 if the trace ends before
+    --for: string             # Stop after this time [default: at Ctrl-C, or when the cluster stops]
+    --output(-o): string@"nu-complete kr dev trace output" # Output format
+    --ready-fd: string        # Write one line of JSON to this file descriptor when the trace has started
+    --api: string             # APIs, such as Produce or Fetch,ListOffsets [default: all]
+    --topic: string           # Topic in the request; in this and the other names, * stands for any text
+    --partition: string       # Partitions in the request, such as 0 or 0,2-4
+    --group: string           # Group in the request; Fetch requests name none
+    --transactional-id: string # Transactional id in the request
+    --client-id: string       # Client id of the sender
+    --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
+    --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
+    --from: string@"nu-complete kr dev trace from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr dev clients output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List clients with their rates and their common mistakes
+  export extern "kr dev clients" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --since: string           # Also show clients that disconnected within this time, and omit older findings
+    --check                   # Exit with code 3 if there is a finding
+    --reset                   # Afterwards, forget all findings, counts and disconnected clients
+    --output(-o): string@"nu-complete kr dev clients output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  # Inject errors, delays and lost responses into requests
+  export extern "kr dev fault" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev fault add from" [] {
+    [ "client" "kr" "node" ]
+  }
+
+  def "nu-complete kr dev fault add close" [] {
+    [ "before" "after" ]
+  }
+
+  def "nu-complete kr dev fault add output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add a rule that fails, delays, throttles or drops the selected requests
+  export extern "kr dev fault add" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --api: string             # APIs, such as Produce or Fetch,ListOffsets [default: all]
+    --topic: string           # Topic in the request; in this and the other names, * stands for any text
+    --partition: string       # Partitions in the request, such as 0 or 0,2-4
+    --group: string           # Group in the request; Fetch requests name none
+    --transactional-id: string # Transactional id in the request
+    --client-id: string       # Client id of the sender
+    --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
+    --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
+    --from: string@"nu-complete kr dev fault add from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
+    --error: string           # Fail the selected items with this error, such as NOT_LEADER_OR_FOLLOWER. With REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written
+    --delay: string           # Do the work, and send the response this much later
+    --throttle: string        # Report this throttle time and stop reading from the connection for as long, like a quota
+    --silence                 # Ignore the request and all later ones on its connection, which stays open
+    --close: string@"nu-complete kr dev fault add close" # Close the connection instead of responding
+    --once                    # Fire once in the whole cluster
+    --times: string           # Fire this many times in the whole cluster
+    --skip: string            # Let this many selected requests pass first
+    --chance: string          # Fire only for this share of the selected requests, such as 10% or 0.1
+    --seed: string            # Seed of --chance; the same seed hits the same positions in the order of requests [default: random]
+    --for: string             # Stop firing after this time
+    --output(-o): string@"nu-complete kr dev fault add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr dev fault list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the rules with their hits
+  export extern "kr dev fault list" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev fault list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev fault wait output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Wait until rules have fired; exits with 3 if they do not
+  export extern "kr dev fault wait" [
+    --hits: string            # Number of hits that each rule must have [default: its --times, or 1]
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev fault wait output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...ids: string            # Ids of the rules [default: all]
+  ]
+
+  def "nu-complete kr dev fault remove output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove rules, and end the delays and silences that they have caused
+  export extern "kr dev fault remove" [
+    --all                     # Remove all rules
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev fault remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...ids: string            # Ids of the rules
+  ]
+
+  def "nu-complete kr dev kill output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Kill nodes without a clean shutdown
+  export extern "kr dev kill" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --output(-o): string@"nu-complete kr dev kill output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev stop output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Shut nodes down cleanly
+  export extern "kr dev stop" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --output(-o): string@"nu-complete kr dev stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev power-off output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Kill nodes and drop the data that they have not flushed to disk
+  export extern "kr dev power-off" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --output(-o): string@"nu-complete kr dev power-off output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev start output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Start nodes that are down
+  export extern "kr dev start" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev start output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev pause output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Freeze nodes while their connections stay open
+  export extern "kr dev pause" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --output(-o): string@"nu-complete kr dev pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev resume output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Resume paused nodes
+  export extern "kr dev resume" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev partition output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Cut the network between nodes; clients still reach all of them
+  export extern "kr dev partition" [
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
+  ]
+
+  def "nu-complete kr dev slow output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delay the network between nodes
+  export extern "kr dev slow" [
+    --to: string              # Only delay the links to these nodes [default: all]
+    --delay: string           # Delay in each direction
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev slow output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev fill-disk output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Make writes to the disks of nodes fail for lack of space
+  export extern "kr dev fill-disk" [
+    --log-dir: string         # Only affect this log directory, counted from 1; the first one has the metadata log [default: all]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev fill-disk output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev fail-disk output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Make reads and writes on the disks of nodes fail
+  export extern "kr dev fail-disk" [
+    --log-dir: string         # Only affect this log directory, counted from 1; the first one has the metadata log [default: all]
+    --for: string             # Let the cluster undo the fault after this time; the command returns at once
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev fail-disk output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev rebalance output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Force groups to rebalance
+  export extern "kr dev rebalance" [
+    --all                     # Rebalance all groups that have members
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev rebalance output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...groups: string         # Groups of any protocol
+  ]
+
+  def "nu-complete kr dev heal output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Undo all faults: restore links and disks, resume and start nodes, remove fault rules
+  export extern "kr dev heal" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev heal output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
   ]
 
   def "nu-complete kr dev acls output" [] {
@@ -307,6 +1326,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -338,6 +1358,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -375,6 +1396,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -412,6 +1434,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -466,6 +1489,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -475,301 +1499,9 @@ module completions {
     ...directories: path      # Log directories of stopped brokers and controllers, or directories that contain them
   ]
 
-  def "nu-complete kr dev list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List local clusters
-  export extern "kr dev list" [
-    --output(-o): string@"nu-complete kr dev list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev kill output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Kill nodes without a clean shutdown
-  export extern "kr dev kill" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev kill output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev stop output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Shut nodes down cleanly
-  export extern "kr dev stop" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev start output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Start stopped or killed nodes
-  export extern "kr dev start" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev start output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev pause output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Freeze nodes while their connections stay open
-  export extern "kr dev pause" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev resume output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Resume paused nodes
-  export extern "kr dev resume" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev partition output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Cut the network between nodes; clients still reach all of them
-  export extern "kr dev partition" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --output(-o): string@"nu-complete kr dev partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
-  ]
-
-  def "nu-complete kr dev heal output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Undo all faults: restore links, resume and start nodes
-  export extern "kr dev heal" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev heal output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev supervise roles" [] {
-    [ "combined" "separate" ]
-  }
-
-  def "nu-complete kr dev supervise profile" [] {
-    [ "fast" "real" ]
-  }
-
-  def "nu-complete kr dev supervise secure" [] {
-    [ "tls" "mtls" "plain" "scram" "oauth" ]
-  }
-
-  def "nu-complete kr dev supervise wrong_certificate" [] {
-    [ "expired" "host-name" "authority" ]
-  }
-
   # Runs the cluster that `up -d` starts
   export extern "kr dev supervise" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
-    --nodes(-n): string       # Number of brokers [default: 3]
-    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    --roles: string@"nu-complete kr dev supervise roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
-    --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev supervise profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --topic: string           # Create this topic if it does not exist; may be repeated
-    --secure: string@"nu-complete kr dev supervise secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
-    --wrong-certificate: string@"nu-complete kr dev supervise wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
-    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
-    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
-    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
-    --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
-    --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
-    --ephemeral               # Delete the cluster when it stops
-    --fresh                   # Delete the data of an earlier cluster with this name first
-    --detach(-d)              # Run the cluster in the background
-    --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
-    --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
-    --context(-c): string     # Context to use, see `kr context list`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -779,12 +1511,14 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
   ]
 
   # Create, list, describe, configure and delete topics
@@ -798,6 +1532,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -838,6 +1573,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -878,6 +1614,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -919,6 +1656,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -957,6 +1695,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -990,6 +1729,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1030,6 +1770,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1052,6 +1793,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1087,6 +1829,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1122,6 +1865,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1157,6 +1901,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1193,6 +1938,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1228,6 +1974,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1259,6 +2006,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1296,6 +2044,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1335,6 +2084,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1369,6 +2119,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1405,6 +2156,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1437,6 +2189,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1455,6 +2208,10 @@ module completions {
     [ "partition" "timestamp" "headers" ]
   }
 
+  def "nu-complete kr topic produce file_key" [] {
+    [ "name" "stem" "path" ]
+  }
+
   def "nu-complete kr topic produce compression" [] {
     [ "none" "gzip" "snappy" "lz4" "zstd" ]
   }
@@ -1465,6 +2222,14 @@ module completions {
 
   def "nu-complete kr topic produce output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
+  }
+
+  def "nu-complete kr topic produce json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  def "nu-complete kr topic produce schema_id_in" [] {
+    [ "prefix" "header" "none" ]
   }
 
   # Same as `kr produce`
@@ -1483,12 +2248,21 @@ module completions {
     --ignore: string@"nu-complete kr topic produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
     --file-per-record         # Write each file as one record
+    --file-key: string@"nu-complete kr topic produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr topic produce compression" # Compression codec
     --acks: string@"nu-complete kr topic produce acks" # Replicas that must acknowledge a record
     --txn: string             # Write all records in one transaction with this transactional id
     --txn-timeout: string     # Time after which the broker aborts the transaction
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --output(-o): string@"nu-complete kr topic produce output" # Output format of the summary
+    --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr topic produce json_style" # Spelling of values in JSON [default: readable]
+    --schema-id-in: string@"nu-complete kr topic produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -1498,6 +2272,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1521,6 +2296,10 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr topic consume json_style" [] {
+    [ "readable" "standard" ]
+  }
+
   # Same as `kr consume`
   export extern "kr topic consume" [
     --topic(-t): string       # Same as TOPIC
@@ -1529,6 +2308,7 @@ module completions {
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --max-messages(-n): string # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
@@ -1544,7 +2324,6 @@ module completions {
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr topic consume output" # Output format: value or json
-    --decode                  # Print the records of Kafka's internal topics in readable form
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -1553,6 +2332,14 @@ module completions {
     --uncommitted             # Include records of open and aborted transactions
     --rack: string            # Read from replicas in this rack if possible
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    --raw                     # Print the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr topic consume json_style" # Spelling of values in JSON [default: readable]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -1562,6 +2349,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1583,6 +2371,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1620,6 +2409,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1660,6 +2450,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1698,6 +2489,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1734,6 +2526,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1768,6 +2561,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1808,6 +2602,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1845,6 +2640,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1884,6 +2680,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1918,6 +2715,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1957,6 +2755,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1978,6 +2777,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2011,6 +2811,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2032,6 +2833,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2067,6 +2869,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2102,6 +2905,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2123,6 +2927,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2156,6 +2961,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2177,6 +2983,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2207,6 +3014,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2228,6 +3036,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2258,6 +3067,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2291,6 +3101,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2324,6 +3135,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2357,6 +3169,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2378,6 +3191,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2418,6 +3232,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2452,6 +3267,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2473,6 +3289,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2510,6 +3327,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2548,6 +3366,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2582,6 +3401,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2616,6 +3436,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2634,6 +3455,10 @@ module completions {
     [ "partition" "timestamp" "headers" ]
   }
 
+  def "nu-complete kr produce file_key" [] {
+    [ "name" "stem" "path" ]
+  }
+
   def "nu-complete kr produce compression" [] {
     [ "none" "gzip" "snappy" "lz4" "zstd" ]
   }
@@ -2644,6 +3469,14 @@ module completions {
 
   def "nu-complete kr produce output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
+  }
+
+  def "nu-complete kr produce json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  def "nu-complete kr produce schema_id_in" [] {
+    [ "prefix" "header" "none" ]
   }
 
   # Write records to a topic from standard input or files
@@ -2662,12 +3495,21 @@ module completions {
     --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
     --file-per-record         # Write each file as one record
+    --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr produce compression" # Compression codec
     --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record
     --txn: string             # Write all records in one transaction with this transactional id
     --txn-timeout: string     # Time after which the broker aborts the transaction
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --output(-o): string@"nu-complete kr produce output" # Output format of the summary
+    --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr produce json_style" # Spelling of values in JSON [default: readable]
+    --schema-id-in: string@"nu-complete kr produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -2677,6 +3519,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2700,6 +3543,10 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr consume json_style" [] {
+    [ "readable" "standard" ]
+  }
+
   # Read records from topics
   export extern "kr consume" [
     --topic(-t): string       # Same as TOPIC
@@ -2708,6 +3555,7 @@ module completions {
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --max-messages(-n): string # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
@@ -2723,7 +3571,6 @@ module completions {
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr consume output" # Output format: value or json
-    --decode                  # Print the records of Kafka's internal topics in readable form
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -2732,6 +3579,14 @@ module completions {
     --uncommitted             # Include records of open and aborted transactions
     --rack: string            # Read from replicas in this rack if possible
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    --raw                     # Print the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr consume json_style" # Spelling of values in JSON [default: readable]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -2741,6 +3596,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2763,6 +3619,10 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr tail json_style" [] {
+    [ "readable" "standard" ]
+  }
+
   # Print the last records of topics and keep following
   export extern "kr tail" [
     --topic(-t): string       # Same as TOPIC
@@ -2771,6 +3631,7 @@ module completions {
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --max-messages(-n): string # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
@@ -2786,7 +3647,6 @@ module completions {
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr tail output" # Output format: value or json
-    --decode                  # Print the records of Kafka's internal topics in readable form
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -2795,6 +3655,14 @@ module completions {
     --uncommitted             # Include records of open and aborted transactions
     --rack: string            # Read from replicas in this rack if possible
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    --raw                     # Print the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr tail json_style" # Spelling of values in JSON [default: readable]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -2804,6 +3672,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2812,6 +3681,382 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
+  ]
+
+  # List, check, register and delete the schemas of a schema registry
+  export extern "kr schema" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr schema list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List subjects, or the versions of one
+  export extern "kr schema list" [
+    --regex                   # Treat SUBJECT as a regular expression that matches whole names
+    --prefix                  # Treat SUBJECT as a name prefix
+    --versions                # List all versions, not only the latest of each subject
+    --deleted                 # Include soft-deleted subjects and versions
+    --output(-o): string@"nu-complete kr schema list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    subject?: string          # List the versions of this subject
+  ]
+
+  def "nu-complete kr schema show output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show a schema
+  export extern "kr schema show" [
+    --text                    # Print only the text of the schema
+    --deleted                 # Also find a version that is soft-deleted
+    --output(-o): string@"nu-complete kr schema show output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    schema: string            # SUBJECT for its latest version, SUBJECT@VERSION, or the id or GUID of a schema
+  ]
+
+  def "nu-complete kr schema diff format" [] {
+    [ "avro" "protobuf" "json" ]
+  }
+
+  def "nu-complete kr schema diff output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Compare the texts of two schemas
+  export extern "kr schema diff" [
+    --include(-I): path       # Directory with the files that a schema file refers to; may be repeated
+    --reference: string       # Take an import from the registry instead of a file; may be repeated
+    --type: string@"nu-complete kr schema diff format" # Format of schema files [default: detected from name and content]
+    --output(-o): string@"nu-complete kr schema diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    old: string               # Earlier schema: SUBJECT[@VERSION], an id or a file. Alone, it is compared with the version before it
+    new?: string              # Later schema
+  ]
+
+  def "nu-complete kr schema check level" [] {
+    [ "NONE" "BACKWARD" "BACKWARD_TRANSITIVE" "FORWARD" "FORWARD_TRANSITIVE" "FULL" "FULL_TRANSITIVE" ]
+  }
+
+  def "nu-complete kr schema check format" [] {
+    [ "avro" "protobuf" "json" ]
+  }
+
+  def "nu-complete kr schema check output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Check that a schema is compatible with earlier ones
+  export extern "kr schema check" [
+    --level: string@"nu-complete kr schema check level" # Compatibility level [default: that of the subject, or BACKWARD with each earlier schema]
+    --include(-I): path       # Directory with the files that a schema file refers to; may be repeated
+    --reference: string       # Take an import from the registry instead of a file; may be repeated
+    --type: string@"nu-complete kr schema check format" # Format of schema files [default: detected from name and content]
+    --output(-o): string@"nu-complete kr schema check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...schemas: string        # A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema
+  ]
+
+  def "nu-complete kr schema register format" [] {
+    [ "avro" "protobuf" "json" ]
+  }
+
+  def "nu-complete kr schema register output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Register a schema as the next version of a subject
+  export extern "kr schema register" [
+    --include(-I): path       # Directory with the files that a schema file refers to; may be repeated
+    --reference: string       # Take an import from the registry instead of a file; may be repeated
+    --type: string@"nu-complete kr schema register format" # Format of schema files [default: detected from name and content]
+    --normalize               # Let the registry sort the parts of the schema whose order has no meaning
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr schema register output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    subject: string           # Subject, such as orders-value for the values of the topic orders
+    file: path                # Schema file: Avro, Protobuf or JSON Schema
+  ]
+
+  def "nu-complete kr schema delete output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delete subjects or versions
+  export extern "kr schema delete" [
+    --permanent               # Also remove the schemas, so that records with their ids can no longer be decoded
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr schema delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...names: string          # SUBJECT for all its versions, or SUBJECT@VERSION
+  ]
+
+  # Get and set compatibility levels
+  export extern "kr schema compatibility" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr schema compatibility get output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the level of a subject, or the default of the registry
+  export extern "kr schema compatibility get" [
+    --output(-o): string@"nu-complete kr schema compatibility get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    subject?: string          # Subject [default: the default of the registry]
+  ]
+
+  def "nu-complete kr schema compatibility set level" [] {
+    [ "NONE" "BACKWARD" "BACKWARD_TRANSITIVE" "FORWARD" "FORWARD_TRANSITIVE" "FULL" "FULL_TRANSITIVE" ]
+  }
+
+  def "nu-complete kr schema compatibility set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set the level of a subject, or the default of the registry
+  export extern "kr schema compatibility set" [
+    --default                 # Set the level of all subjects that have none of their own
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr schema compatibility set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    subject?: string          # Subject, which need not exist yet
+    level: string@"nu-complete kr schema compatibility set level" # Compatibility level
+  ]
+
+  def "nu-complete kr schema compatibility unset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Let a subject use the default of the registry again
+  export extern "kr schema compatibility unset" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr schema compatibility unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    subject: string           # Subject
   ]
 
   # Show the partition that a record key belongs to
@@ -2825,6 +4070,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2861,6 +4107,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2897,6 +4144,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2927,6 +4175,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2964,6 +4213,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3002,6 +4252,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3038,6 +4289,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3067,6 +4319,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3088,6 +4341,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3118,6 +4372,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3148,6 +4403,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3181,6 +4437,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3211,6 +4468,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3247,6 +4505,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3267,6 +4526,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3298,6 +4558,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3328,6 +4589,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3361,6 +4623,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3382,6 +4645,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3415,6 +4679,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3448,6 +4713,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3481,6 +4747,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3513,6 +4780,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3534,6 +4802,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3564,6 +4833,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3597,6 +4867,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3630,6 +4901,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3664,6 +4936,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3685,6 +4958,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3715,6 +4989,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3746,6 +5021,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3767,6 +5043,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3797,6 +5074,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3827,6 +5105,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3860,6 +5139,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3894,6 +5174,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3915,6 +5196,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3947,6 +5229,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3980,6 +5263,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4013,6 +5297,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4047,6 +5332,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4081,6 +5367,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4103,6 +5390,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4123,6 +5411,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4163,6 +5452,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4202,6 +5492,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4242,6 +5533,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4281,6 +5573,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4321,6 +5614,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4360,6 +5654,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4390,6 +5685,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4428,6 +5724,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4459,6 +5756,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4491,6 +5789,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4512,6 +5811,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4543,6 +5843,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4576,6 +5877,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4596,6 +5898,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4637,6 +5940,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4668,6 +5972,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4700,6 +6005,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4721,6 +6027,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4756,6 +6063,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4786,6 +6094,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4818,6 +6127,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4854,6 +6164,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4887,6 +6198,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4919,6 +6231,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4940,6 +6253,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4971,6 +6285,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5003,6 +6318,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5037,6 +6353,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5068,6 +6385,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5099,6 +6417,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5131,6 +6450,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5151,6 +6471,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5181,6 +6502,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5211,6 +6533,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5246,6 +6569,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5278,6 +6602,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5299,6 +6624,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5367,6 +6693,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5427,6 +6754,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5474,6 +6802,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5529,6 +6858,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5590,6 +6920,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5624,6 +6955,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5656,6 +6988,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5702,6 +7035,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5758,6 +7092,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5799,6 +7134,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5819,6 +7155,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5878,6 +7215,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5937,6 +7275,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5996,6 +7335,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6055,6 +7395,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6113,6 +7454,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6170,6 +7512,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6190,6 +7533,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6247,6 +7591,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6288,6 +7633,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6339,6 +7685,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6359,6 +7706,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6411,6 +7759,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6457,6 +7806,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6510,6 +7860,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6540,6 +7891,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6573,6 +7925,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6606,6 +7959,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6626,6 +7980,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6656,6 +8011,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6686,6 +8042,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6726,6 +8083,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6763,6 +8121,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6784,6 +8143,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6819,6 +8179,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6850,6 +8211,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6884,6 +8246,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6919,6 +8282,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6940,6 +8304,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6976,6 +8341,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7012,6 +8378,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7049,6 +8416,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7088,6 +8456,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7122,6 +8491,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7153,6 +8523,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7186,6 +8557,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7225,6 +8597,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7258,6 +8631,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7278,6 +8652,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7308,6 +8683,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7338,6 +8714,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7371,6 +8748,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7392,6 +8770,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7422,6 +8801,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7442,6 +8822,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7473,6 +8854,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7503,6 +8885,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7550,6 +8933,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7597,6 +8981,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7619,6 +9004,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7640,6 +9026,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7680,6 +9067,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7709,6 +9097,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7740,6 +9129,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7762,6 +9152,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7786,6 +9177,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7808,6 +9200,7 @@ module completions {
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
