@@ -142,27 +142,6 @@ impl<P: Piece> FrameBuilder<P> {
     }
 }
 
-/// Returns a frame of [`FrameBuilder`] without its length field, and with empty bytes in place of the shared pieces.
-/// Reads no file. Returns `None` if the frame was built in another way.
-pub(crate) fn without_shared<P: Piece>(frame: &[P], is_flexible: bool) -> Option<Bytes> {
-    let length_of = |size| {
-        let mut writer = Writer::new(is_flexible);
-        writer.long_len(Some(size));
-        writer.into_vec()
-    };
-    let mut rest = Vec::new();
-    for pair in frame.chunks(2) {
-        let head = pair[0].in_memory()?;
-        let Some(shared) = pair.get(1) else {
-            rest.extend_from_slice(head);
-            break;
-        };
-        rest.extend_from_slice(head.strip_suffix(&length_of(shared.size())[..])?);
-        rest.extend(length_of(0));
-    }
-    (rest.len() >= LENGTH_BYTES).then(|| Bytes::from(rest).slice(LENGTH_BYTES..))
-}
-
 /// Sets the length field of a frame, for which the first piece begins with four reserved bytes.
 ///
 /// # Panics

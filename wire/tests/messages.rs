@@ -166,25 +166,3 @@ fn errors_of_a_response_are_those_in_its_tree() {
     }
     assert!(total > 100, "{total}");
 }
-
-#[test]
-fn outline_of_a_fetch_response_lacks_only_large_records() {
-    for (_, version, frame) in frames("response").into_iter().filter(|(key, ..)| *key == 1) {
-        let (_, length) = header::decode_response_header(1, version, &frame).expect("valid");
-        let with_records = |size: usize| {
-            let mut response = FetchResponse::decode(version, &frame.slice(length..)).expect("valid");
-            for partition in response.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
-                partition.records = Some(vec![7; size].into());
-            }
-            response
-        };
-        for (size, kept) in [(10, 10), (600, 0), (70_000, 0)] {
-            let encoded = with_records(size).encode(1, version).expect("valid");
-            assert_eq!(
-                FetchResponse::decode_outline(version, &encoded),
-                Some(with_records(kept)),
-                "v{version}"
-            );
-        }
-    }
-}

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::{FIRST_BY_ID, KEY};
 use crate::api;
 use crate::error_code::ErrorCode;
-use crate::frame::{self, Frame, FrameBuilder, Piece};
+use crate::frame::{Frame, FrameBuilder, Piece};
 use crate::header;
 use crate::ids::{LeaderEpoch, NodeId, Offset, PartitionId, ProducerId};
 use crate::leader_hint::{CurrentLeader, NodeEndpoint};
@@ -153,13 +153,6 @@ impl<P: Piece> FetchResponse<P> {
 }
 
 impl FetchResponse {
-    /// Decodes a frame of [`FetchResponse::encode`] without reading its large record batches, which become empty.
-    pub fn decode_outline<P: Piece>(version: i16, frame: &[P]) -> Option<Self> {
-        let outline = frame::without_shared(frame, header::is_flexible(KEY, version))?;
-        let (_, length) = header::decode_response_header(KEY, version, &outline).ok()?;
-        Self::decode(version, &outline.slice(length..)).ok()
-    }
-
     /// Decodes the body of a response. Bytes after its end are an error.
     pub fn decode(version: i16, body: &Bytes) -> Decoded<Self> {
         let row = api::row_of_version(KEY, version)?;
