@@ -2,13 +2,14 @@
 //!
 //! Links are followed, so that no file of a copy leads to the original.
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::DirBuilderExt;
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use kr_client::private_file::{ExistingFile, open_private};
 use kr_log::layout::{self, DirState, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, checkpoint};
@@ -204,8 +205,7 @@ pub(crate) fn create_dir(path: &Path) -> Result<(), InterchangeError> {
 
 /// Creates a private file, which must not exist.
 pub(crate) fn create_file(path: &Path) -> Result<File, InterchangeError> {
-    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    file.map_err(InterchangeError::at("create", path))
+    open_private(path, ExistingFile::Refuse).map_err(InterchangeError::at("create", path))
 }
 
 /// Writes a private file, which must not exist.
