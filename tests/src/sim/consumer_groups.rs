@@ -51,7 +51,7 @@ impl ConsumerGroup {
                 if has_gaps {
                     self.epoch = self.epoch.max(value.as_ref().map_or(0, |value| value.member_epoch));
                 }
-                self.assigned(&key.member_id, value.as_ref())?;
+                self.assigned(&key.member_id, value.as_ref(), has_gaps)?;
             }
             GroupRecord::ConsumerGroupTargetAssignmentMember(..)
             | GroupRecord::ConsumerGroupTargetAssignmentMetadata(..)
@@ -65,6 +65,7 @@ impl ConsumerGroup {
         &mut self,
         id: &str,
         value: Option<&ConsumerGroupCurrentMemberAssignmentValue>,
+        has_gaps: bool,
     ) -> Result<(), String> {
         let member = match value {
             None => Member::default(),
@@ -75,6 +76,11 @@ impl ConsumerGroup {
             },
         };
         for partition in member.assigned.keys().chain(member.pending_revocation.keys()) {
+            // Compaction may have removed the record in which the previous owner released the partition.
+            for other in self.members.values_mut().filter(|_| has_gaps) {
+                other.assigned.remove(partition);
+                other.pending_revocation.remove(partition);
+            }
             let has = |(other, member): (&String, &Member)| {
                 (other != id && member.may_have(*partition)).then(|| other.clone())
             };

@@ -146,7 +146,8 @@ impl CommittedGroups {
         };
         let group = self.groups.entry(id.clone()).or_default();
         let streams = group.streams.get_or_insert_default();
-        let is_known = streams.learn(record).map_err(|what| format!("I24: group {id}: {what}"))?;
+        let is_known =
+            streams.learn(record, self.has_gaps).map_err(|what| format!("I24: group {id}: {what}"))?;
         group.generation = streams.epoch();
         Ok(is_known)
     }

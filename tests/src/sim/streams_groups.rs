@@ -31,11 +31,12 @@ struct Member {
 }
 
 impl StreamsGroup {
-    /// Processes a record. Returns false if it does not belong to the streams protocol.
+    /// Processes a record. Returns false if it does not belong to the streams protocol. With `has_gaps`, earlier
+    /// records may be missing.
     ///
     /// # Errors
     /// Fails if the record contradicts earlier ones.
-    pub fn learn(&mut self, record: &GroupRecord) -> Result<bool, String> {
+    pub fn learn(&mut self, record: &GroupRecord, has_gaps: bool) -> Result<bool, String> {
         match record {
             GroupRecord::StreamsGroupMetadata(_, Some(value)) => {
                 if value.epoch < self.epoch {
@@ -48,7 +49,7 @@ impl StreamsGroup {
                 None => drop(self.members.remove(&key.member_id)),
             },
             GroupRecord::StreamsGroupCurrentMemberAssignment(key, Some(value)) => {
-                self.assigned(&key.member_id, value)?;
+                self.assigned(&key.member_id, value, has_gaps)?;
             }
             // The record of the member is deleted as well.
             GroupRecord::StreamsGroupCurrentMemberAssignment(_, None)
@@ -60,7 +61,12 @@ impl StreamsGroup {
         Ok(true)
     }
 
-    fn assigned(&mut self, id: &str, value: &StreamsGroupCurrentMemberAssignmentValue) -> Result<(), String> {
+    fn assigned(
+        &mut self,
+        id: &str,
+        value: &StreamsGroupCurrentMemberAssignmentValue,
+        has_gaps: bool,
+    ) -> Result<(), String> {
         let member = Member {
             epoch: value.member_epoch,
             is_stable: value.state == STABLE,
@@ -68,6 +74,11 @@ impl StreamsGroup {
             pending_revocation: tasks(&value.active_tasks_pending_revocation),
         };
         for task in member.active.union(&member.pending_revocation) {
+            // Compaction may have removed the record in which the previous owner released the task.
+            for other in self.members.values_mut().filter(|_| has_gaps) {
+                other.active.remove(task);
+                other.pending_revocation.remove(task);
+            }
             let others = self.members.iter().filter(|(other, _)| *other != id);
             if let Some((other, _)) = others.into_iter().find(|(_, other)| other.may_run(task)) {
                 return Err(format!("task {task:?} is given to {id} while {other} may run it"));
