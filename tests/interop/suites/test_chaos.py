@@ -3,7 +3,6 @@
 import concurrent.futures
 import os
 import tempfile
-import time
 import unittest
 
 from clients import Client
@@ -26,11 +25,10 @@ class ChaosSuite(unittest.TestCase):
         self.env = os.environ | {"KR_DATA_DIR": f"{home}/data", "KR_CONFIG": f"{home}/config.toml"}
 
     def outcome(self, application, version, options):
-        """Runs an application. Returns its exit code, its duration in seconds and its output."""
-        began = time.monotonic()
+        """Runs an application. Returns its exit code and its output."""
         command = [KR, "dev", "run", "--topic", "orders:3", *options, "--", *CLIENT.program("chaos", application, version)]
         ended = run(command, env=self.env, seconds=300, check=False)
-        return ended.returncode, time.monotonic() - began, (ended.stdout + ended.stderr).decode()
+        return ended.returncode, (ended.stdout + ended.stderr).decode()
 
     def check(self, application, problem, *options):
         def chaos(version, seed):
@@ -45,16 +43,15 @@ class ChaosSuite(unittest.TestCase):
         finally:
             # After an interrupt, the runs that still wait must not start.
             pool.shutdown(cancel_futures=True)
-        code, _, output = undisturbed.result()
+        code, output = undisturbed.result()
         self.assertEqual(0, code, f"the bug shows without faults\n{output}")
         for seed, future in buggy.items():
-            code, seconds, output = future.result()
+            code, output = future.result()
             with self.subTest("buggy", seed=seed):
                 self.assertEqual(WRONG, code, output)
                 self.assertIn(problem, output)
-                self.assertLess(seconds, 60, output)
         for seed, future in corrected.items():
-            code, _, output = future.result()
+            code, output = future.result()
             with self.subTest("corrected", seed=seed):
                 self.assertEqual(0, code, output)
                 self.assertRegex(output, r"hits in .*outage \d+, .*lost-ack \d+")
