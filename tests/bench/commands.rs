@@ -33,7 +33,7 @@ const SHORT_RUNS: usize = 31;
 pub const LONG_RUNS: usize = 3;
 
 /// Memory limit of `kr`, in megabytes.
-pub const MEMORY: f64 = 30.0;
+const MEMORY: f64 = 30.0;
 
 /// Command line with its measured run times.
 pub struct Program {

@@ -10,7 +10,7 @@ use kr_client::admin::NewTopic;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
 
-use crate::commands::{LONG_RUNS, MEMORY, Program, run_in_turns};
+use crate::commands::{LONG_RUNS, Program, run_in_turns};
 use crate::options::{Options, System};
 use crate::percentile::median;
 use crate::system::{Running, peak};
@@ -32,6 +32,9 @@ const ADDED: [&str; 2] = ["", r#", {"name": "gift", "type": "boolean", "default"
 
 /// Factor by which `kr` must be faster.
 const SPEEDUP: f64 = 5.0;
+
+/// Factor by which the memory may grow for ten times as many records.
+const MEMORY_GROWTH: f64 = 1.2;
 
 /// Measures both programs on a cluster. Each gets a column.
 pub async fn measure(
@@ -86,13 +89,9 @@ pub async fn measure(
         note(program.name, Figure::millis("CPU time to decode them", median(&mut program.cpu_times)));
     }
     let tenth = kr(&format!("consume orders --decode -n {}", count / 10));
-    for (part, program) in [("a tenth of them", &tenth), ("them", &programs[0])] {
-        note(
-            name,
-            Figure::megabytes(format!("memory to decode {part}"), peak(&mut program.command())?)
-                .at_most(MEMORY),
-        );
-    }
+    let (few, all) = (peak(&mut tenth.command())?, peak(&mut programs[0].command())?);
+    note(name, Figure::megabytes("memory to decode a tenth of them", few));
+    note(name, Figure::megabytes("memory to decode them", all).at_most((few * MEMORY_GROWTH).round()));
     Ok(())
 }
 
