@@ -60,7 +60,6 @@ fn guarantees_hold_while_voters_change() {
         replaced += sim.changes.replaced_disks() as u64;
     }
     let counts = format!("{runs} runs added {added} voters, removed {removed} and replaced {replaced} disks");
-    println!("{counts}");
     assert!(runs < 100 || added.min(removed).min(replaced) >= runs / 2, "{counts}");
 }
 
@@ -82,9 +81,8 @@ fn assert_detected(name: &str, mutants: Mutants) {
 
 fn assert_detected_in(plan: fn(u64, Mutants) -> Plan, name: &str, mutants: Mutants) {
     let seeds = number("SEEDS").unwrap_or(200) * 5;
-    let found = (0..seeds).find_map(|seed| Some((seed, Sim::new(plan(seed, mutants), seed).run().err()?)));
-    let (seed, violation) = found.unwrap_or_else(|| panic!("{name} was not detected within {seeds} seeds"));
-    println!("{name}: seed {seed}: {violation}");
+    let is_detected = (0..seeds).any(|seed| Sim::new(plan(seed, mutants), seed).run().is_err());
+    assert!(is_detected, "{name} was not detected within {seeds} seeds");
 }
 
 #[test]
