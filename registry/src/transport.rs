@@ -279,10 +279,7 @@ impl Transport {
 const CHECK_URL: &str = "check scheme, port and path of schema.registry.url";
 
 fn shortened(message: &str) -> String {
-    match message.char_indices().nth(MAX_MESSAGE_CHARS) {
-        Some((end, _)) => format!("{}...", &message[..end]),
-        None => message.to_owned(),
-    }
+    kr_text::shorten::shorten(message, MAX_MESSAGE_CHARS)
 }
 
 fn timed_out(url: &RegistryUrl, after: Duration) -> Error {

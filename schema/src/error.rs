@@ -83,10 +83,7 @@ impl DataError {
 
 /// Returns the start of a long text.
 pub(crate) fn shortened(text: &str) -> String {
-    match text.char_indices().nth(QUOTED_CHARS) {
-        Some((end, _)) => format!("{}...", &text[..end]),
-        None => text.to_owned(),
-    }
+    kr_text::shorten::shorten(text, QUOTED_CHARS)
 }
 
 impl fmt::Display for DataError {

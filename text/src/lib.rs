@@ -6,8 +6,8 @@
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
-//! [`wildcard`] matches names with patterns.
-//! [`spelling`] suggests a name for a mistyped one. Nothing here is specific to Kafka.
+//! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
+//! text. Nothing here is specific to Kafka.
 
 pub mod count;
 pub mod document;
@@ -21,6 +21,7 @@ pub mod nesting;
 pub mod properties;
 pub mod ranges;
 pub mod shell;
+pub mod shorten;
 pub mod size;
 pub mod spelling;
 pub mod spreadsheet;

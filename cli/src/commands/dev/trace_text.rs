@@ -101,9 +101,7 @@ fn ending(line: &TraceLine) -> String {
 }
 
 fn shortened(text: &str) -> String {
-    text.char_indices()
-        .nth(TEXT_MAX_CHARS)
-        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
+    kr_text::shorten::shorten(text, TEXT_MAX_CHARS)
 }
 
 #[cfg(test)]

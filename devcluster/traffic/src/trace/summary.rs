@@ -29,10 +29,7 @@ pub(super) fn summary(api_key: i16, request: &Value, response: &Value) -> String
     if let Some(time) = response["throttle_time_ms"].as_i64().filter(|time| *time > 0) {
         summary = joined([summary, format!("throttled for {time} ms")], ", ");
     }
-    match summary.char_indices().nth(SUMMARY_MAX_CHARS) {
-        Some((end, _)) => format!("{}...", &summary[..end]),
-        None => summary,
-    }
+    kr_text::shorten::shorten(&summary, SUMMARY_MAX_CHARS)
 }
 
 /// Returns the descriptions of a request and of its result.
