@@ -67,7 +67,7 @@ impl ProtobufSchema {
         // Unlike the generated type, a dynamic message keeps custom options.
         let bytes = self.file.encode_to_vec();
         let file = DynamicMessage::decode(FileDescriptorProto::default().descriptor(), bytes.as_slice());
-        BASE64_STANDARD.encode(file.map_or(bytes.clone(), |mut file| {
+        BASE64_STANDARD.encode(file.map_or(bytes, |mut file| {
             file.clear_field_by_name("source_code_info");
             file.encode_to_vec()
         }))

@@ -22,9 +22,13 @@ pub(super) const DECIMAL: &str = "confluent.type.Decimal";
 
 /// Returns true for the types that Protobuf's JSON mapping does not write as their fields, except `Any`.
 pub(super) fn has_own_form(message: &MessageDescriptor) -> bool {
-    let files = ["duration", "field_mask", "struct", "timestamp", "wrappers"];
+    let files = ["duration.proto", "field_mask.proto", "struct.proto", "timestamp.proto", "wrappers.proto"];
     message.package_name() == "google.protobuf"
-        && files.iter().any(|stem| message.parent_file().name() == format!("google/protobuf/{stem}.proto"))
+        && message
+            .parent_file()
+            .name()
+            .strip_prefix("google/protobuf/")
+            .is_some_and(|name| files.contains(&name))
 }
 
 /// Returns the message that the URL of an `Any` names.
