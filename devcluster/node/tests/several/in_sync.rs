@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use kr_wire::batch::BatchBuilder;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::Offset;
+use kr_wire::ids::{NodeId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::create_topics_request::CreatableTopicConfig;
+use kr_wire::messages::fetch_request::{FetchPartition, FetchTopic, ReplicaState};
 use kr_wire::messages::metadata_response::MetadataResponsePartition;
 use kr_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use kr_wire::messages::{MetadataRequest, ProduceRequest, TopicName};
+use kr_wire::messages::{BrokerId, FetchRequest, MetadataRequest, ProduceRequest, TopicName};
 
 use super::bench::{Bench, Delivery, topic};
 use super::following::fetch;
@@ -69,6 +70,60 @@ fn write_that_waits_for_a_failed_follower_is_complete_when_it_leaves_the_isr() {
         answer.is_some()
     });
     assert_eq!(answer.as_ref().map(written), Some(ErrorCode::NONE));
+}
+
+/// Writes a record that one follower gets and the other does not. Returns the leader and these followers.
+fn write_with_stalled_follower(bench: &mut Bench) -> [i32; 3] {
+    bench.create_topic(1, TOPIC);
+    let leader = partition(bench, 1).leader_id.0;
+    let (fast, stalled) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    bench.intercept(move |asked| match fetch(asked).is_some() && asked.from == stalled {
+        true => Delivery::Lost,
+        false => Delivery::Arrives,
+    });
+    assert_eq!(produce(bench, leader, 1), ErrorCode::NONE);
+    bench.run_for(Duration::from_millis(10));
+    [leader, fast, stalled]
+}
+
+/// Sends a fetch in the name of a follower, with a broker epoch that is `age` below its current one.
+fn fetch_as(bench: &mut Bench, leader: i32, follower: i32, age: i64, offset: i64) {
+    let image = bench.node(leader).inspect().image();
+    let epoch = image.broker(NodeId(follower)).expect("is registered").epoch.0 - age;
+    let topic = FetchTopic::default()
+        .with_topic_id(image.topic_by_name(TOPIC).expect("exists").id.0)
+        .with_partitions(vec![FetchPartition::default().with_fetch_offset(offset)]);
+    let state = ReplicaState::default().with_replica_id(BrokerId(follower)).with_replica_epoch(epoch);
+    let request = FetchRequest::default().with_replica_state(state).with_topics(vec![topic]);
+    bench.ask(leader, 15, &RequestKind::Fetch(request));
+}
+
+fn high_watermark(bench: &Bench, node: i32) -> Offset {
+    bench.node(node).inspect().replicas().next().expect("has a replica").high_watermark()
+}
+
+/// The follower has nothing more to fetch, so its session does not repeat the offset by itself.
+#[test]
+fn late_fetch_from_an_earlier_connection_does_not_hold_back_the_high_watermark() {
+    let mut bench = Bench::start();
+    let [leader, fast, stalled] = write_with_stalled_follower(&mut bench);
+    fetch_as(&mut bench, leader, fast, 0, 0);
+    bench.kill(stalled);
+    bench.run_until("the record is committed", |bench| {
+        assert!(partition(bench, leader).isr_nodes.contains(&BrokerId(fast)), "it has all records");
+        high_watermark(bench, leader) == Offset(1)
+    });
+}
+
+/// The follower may have lost the record since then.
+#[test]
+fn late_fetch_from_before_a_restart_commits_nothing() {
+    let mut bench = Bench::start();
+    let [leader, _, stalled] = write_with_stalled_follower(&mut bench);
+    fetch_as(&mut bench, leader, stalled, 1, 1);
+    assert_eq!(high_watermark(&bench, leader), Offset(0));
+    fetch_as(&mut bench, leader, stalled, 0, 1);
+    assert_eq!(high_watermark(&bench, leader), Offset(1));
 }
 
 /// The follower has fetched recently and its broker is active, but it cannot return to the ISR.

@@ -43,6 +43,11 @@ pub(crate) fn follower_progress(
     replica: FetchReplica,
     targets: &[Target],
 ) {
+    // A late fetch from before a restart says nothing about the log that the follower has now.
+    let registered = view.image.broker(replica.id).map(|broker| broker.epoch);
+    if replica.epoch.is_some() && replica.epoch < registered {
+        return;
+    }
     let now = view.now;
     for target in targets {
         let Ok(key) = target.found else { continue };
@@ -231,9 +236,12 @@ fn is_settled(
 ) -> bool {
     let partition = target.found.ok().and_then(|key| replicas.get(key));
     let Some(partition) = partition else { return false };
+    let progress = partition.leader().and_then(|leader| leader.followers.get(follower.id));
     answer.error.is_ok()
         && answer.diverging_epoch.is_none()
         && partition.is_caught_up_at(target.asked.fetch_offset)
+        // Otherwise a late fetch from an earlier connection has replaced the offset, and the next fetch restores it.
+        && progress.is_some_and(|progress| progress.log_end == Some(target.asked.fetch_offset))
         // Otherwise the next fetch is another attempt to join the ISR.
         && partition.maximal_isr_contains(follower.id)
 }
