@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_metadata::Image;
+use kr_metadata::{Image, Partition};
 use kr_raft::{ReplicaKey, Role};
 use kr_wire::ids::NodeId;
 
@@ -24,7 +24,7 @@ pub enum SpareBroker {
     Serving,
     /// Its replicas are moved to other brokers.
     Draining,
-    /// It has stopped for good, and must be unregistered.
+    /// It has stopped, and must be unregistered.
     Stopped,
 }
 
@@ -72,12 +72,13 @@ pub fn has_replicas(image: &Image, broker: i32) -> bool {
 }
 
 impl Simulation {
-    /// Makes a random change, and schedules the next one. After the faults, only a draining broker is stopped.
+    /// Makes a random change, and schedules the next one. After the faults, only the removal of a broker goes on.
     pub(super) fn reshape(&mut self) {
         let next = self.chance.between(50, 400) * MS;
         self.agenda.after(next, Item::Reshape);
         let Some((controller, broker)) = self.plan.spare_nodes() else { return };
         self.stop_drained_broker(broker);
+        self.recall_stopped_broker(broker);
         if self.phase != Phase::Chaos {
             return;
         }
@@ -111,6 +112,18 @@ impl Simulation {
         } else if is_drained && machine.runs_undisturbed() {
             machine.is_absent = true;
             self.stop(id);
+        }
+    }
+
+    /// Starts the removed broker again if a partition may wait for it. It can have replicas that were assigned before
+    /// it stopped and committed afterwards. If it led one last, only an unclean election could do without it.
+    fn recall_stopped_broker(&mut self, id: i32) {
+        let partitions = || self.checks.image().1.topics().flat_map(|topic| topic.partitions.values());
+        let is_awaited =
+            |partition: &Partition| partition.leader.is_none() && partition.is_replica(NodeId(id));
+        if self.shape.has_removed_broker() && partitions().any(|partition| is_awaited(partition)) {
+            self.shape.spare_broker = SpareBroker::Draining;
+            self.join(id);
         }
     }
 

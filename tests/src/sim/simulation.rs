@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use kr_node::{Event, Node};
+use kr_wire::ids::NodeId;
 
 use super::Report;
 use super::agenda::{Agenda, Item, MS};
@@ -217,6 +218,31 @@ impl Simulation {
         }
     }
 
+    /// Writes the committed metadata of each partition to the log, to help explain a failure.
+    fn describe_partitions(&mut self) {
+        let at = self.agenda.now();
+        let ids = |nodes: &[NodeId]| nodes.iter().map(|id| id.0).collect::<Vec<_>>();
+        for topic in self.checks.image().1.topics() {
+            for (index, partition) in &topic.partitions {
+                self.trace.line(at, || {
+                    format!(
+                        "{}-{index}: leader {} partition epoch {} replicas {:?} adding {:?} removing {:?} ISR {:?} ELR {:?} \
+                         last known leader {:?}",
+                        topic.name,
+                        NodeId::to_wire(partition.leader),
+                        partition.partition_epoch,
+                        ids(&partition.replicas),
+                        ids(&partition.adding),
+                        ids(&partition.removing),
+                        ids(&partition.isr),
+                        ids(&partition.elr),
+                        ids(&partition.last_known_elr),
+                    )
+                });
+            }
+        }
+    }
+
     /// Describes a condition that prevents the cluster from being healthy, or returns `None`.
     fn health_problem(&self) -> Option<String> {
         let (offset, image) = self.checks.image();
@@ -313,6 +339,7 @@ impl Simulation {
 
     pub(super) fn fail(&mut self, what: String) {
         self.describe_replicas();
+        self.describe_partitions();
         let at = self.agenda.now();
         self.trace.line(at, || format!("FAILED: {what}"));
         self.failure.get_or_insert(what);
