@@ -1,13 +1,11 @@
 //! The handle of a registry, and schemas by their ids with everything that they refer to.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use kr_client::Options;
 use kr_client::safety::Guard;
-use kr_schema::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS};
-use kr_schema::{Import, Reference, Schema, SchemaId};
+use kr_schema::{Import, ImportWalk, Reference, Schema, SchemaId};
 
 use crate::api::SchemaSource;
 use crate::cache::Cache;
@@ -124,34 +122,19 @@ impl Registry {
         ))
     }
 
-    /// Loads referenced schemas and those that they refer to, depth first. Of two with the same name, the first counts.
+    /// Loads referenced schemas and those that they refer to.
     pub async fn imports(&self, references: &[Reference]) -> Result<Vec<Import>, Error> {
         self.imports_within(references, self.transport().time_limit()).await
     }
 
     async fn imports_within(&self, references: &[Reference], limit: TimeLimit) -> Result<Vec<Import>, Error> {
-        let (mut imports, mut names, mut text_bytes) = (Vec::new(), BTreeSet::new(), 0);
-        let mut wanted: Vec<Reference> = references.iter().rev().cloned().collect();
-        while let Some(Reference { name, subject, version }) = wanted.pop() {
-            if !names.insert(name.clone()) {
-                continue;
-            }
+        let mut walk = ImportWalk::new(references);
+        while let Some(Reference { name, subject, version }) = walk.next_reference() {
             let source = self.referenced((subject, version), limit).await?;
-            text_bytes += source.text.len();
-            if names.len() > MAX_IMPORTS
-                || text_bytes > MAX_IMPORT_BYTES
-                || source.references.len() > MAX_IMPORTS
-            {
-                let message = format!(
-                    "the schema refers to more than {MAX_IMPORTS} others, or to more than {} MiB",
-                    MAX_IMPORT_BYTES >> 20
-                );
-                return Err(Error::new(ErrorKind::InvalidSchema, message));
-            }
-            wanted.extend(source.references.iter().rev().cloned());
-            imports.push(Import { name, text: source.text.clone() });
+            walk.add(name, &source.text, &source.references)
+                .map_err(|error| Error::new(ErrorKind::InvalidSchema, error.to_string()))?;
         }
-        Ok(imports)
+        Ok(walk.into_imports())
     }
 
     async fn referenced(&self, name: (String, i32), limit: TimeLimit) -> Result<Arc<SchemaSource>, Error> {

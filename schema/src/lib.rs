@@ -23,5 +23,5 @@ pub use error::{DataError, SchemaError};
 pub use format::{Format, JsonStyle};
 pub use frame::{Frame, FrameError, KEY_HEADER, SchemaId, VALUE_HEADER};
 pub use level::{Conflict, Direction, Level};
-pub use reference::{Import, Reference, guid};
+pub use reference::{Import, ImportWalk, Reference, guid};
 pub use schema::{Message, Schema};

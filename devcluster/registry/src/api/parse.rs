@@ -1,9 +1,6 @@
 //! Parses schemas with the versions that they refer to, and prints them in answers.
 
-use std::collections::{BTreeSet, VecDeque};
-
-use kr_schema::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS};
-use kr_schema::{Format, Import, Reference, Schema};
+use kr_schema::{Format, Import, ImportWalk, Reference, Schema};
 use serde_json::{Map, Value};
 
 use super::call::Call;
@@ -26,24 +23,15 @@ pub(super) fn parse_stored(state: &State, version: &Version) -> Result<Schema, A
     })
 }
 
-/// Returns the texts of all schemas that the references lead to. If two have the same name, the nearer one counts.
+/// Returns the texts of all schemas that the references lead to.
 fn imports(state: &State, references: &[Reference]) -> Result<Vec<Import>, String> {
-    let mut open: VecDeque<&Reference> = references.iter().collect();
-    let (mut names, mut imports, mut bytes) = (BTreeSet::new(), Vec::new(), 0);
-    // The parser reports a limit that is exceeded.
-    while imports.len() <= MAX_IMPORTS
-        && bytes <= MAX_IMPORT_BYTES
-        && let Some(reference) = open.pop_front()
-    {
-        let content =
-            state.version(&reference.subject, reference.version).ok_or_else(|| missing(reference))?.content();
-        if names.insert(&reference.name) {
-            bytes += content.text.len();
-            imports.push(Import { name: reference.name.clone(), text: content.text.clone() });
-            open.extend(&content.references);
-        }
+    let mut walk = ImportWalk::new(references);
+    while let Some(reference) = walk.next_reference() {
+        let version = state.version(&reference.subject, reference.version);
+        let content = version.ok_or_else(|| missing(&reference))?.content();
+        walk.add(reference.name, &content.text, &content.references).map_err(|error| error.to_string())?;
     }
-    Ok(imports)
+    Ok(walk.into_imports())
 }
 
 /// Describes a reference that leads nowhere.

@@ -222,6 +222,22 @@ fn referenced_version_must_exist_and_cannot_be_deleted() {
     assert_eq!(machine.register("others", with_order(2)), Err(42201));
 }
 
+/// Clients would otherwise resolve the name to another version than the one that the registry has checked.
+#[test]
+fn first_reference_with_a_name_counts_even_if_it_is_indirect() {
+    let mut machine = Machine::default();
+    let reference = |name: &str, version| json!({ "name": name, "subject": name, "version": version });
+    machine.register("common", protobuf("message Old {}")).unwrap();
+    machine.register("common", protobuf("message Old {} message New {}")).unwrap();
+    let middle = protobuf(r#"import "common"; message Middle { Old old = 1; }"#);
+    machine.register("middle", with(middle, "references", json!([reference("common", 1)]))).unwrap();
+
+    let top = protobuf(r#"import "middle"; import "common"; message Top { Middle a = 1; New b = 2; }"#);
+    let (direct, indirect) = (reference("common", 2), reference("middle", 1));
+    assert_eq!(machine.register("a", with(top.clone(), "references", json!([indirect, direct]))), Err(42201));
+    assert_eq!(machine.register("a", with(top, "references", json!([direct, indirect]))), Ok((4, 1)));
+}
+
 #[test]
 fn read_only_mode_refuses_every_change() {
     let mut machine = Machine::default();
