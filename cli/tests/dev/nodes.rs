@@ -95,7 +95,7 @@ fn disk_of_a_voter_is_replaced_like_in_production() {
     let (code, error) = user.fails(&words("dev node replace-disk 3 --yes"));
     assert!(code == 6 && error.contains("no majority"), "{error}");
     eventually(&user, "quorum remove 2 --yes");
-    eventually(&user, "quorum add 2 --yes");
+    user.done(&words("quorum add 2 --yes"));
     restart(&user);
     assert_eq!(observers(&user), [0; 0]);
     user.done(&words("wait --for isr-full --timeout 60s"));

@@ -27,7 +27,7 @@ pub use group::{
     is_rebalancing, needs_third_observation,
 };
 pub use partition::{AddedReplicas, MinIsr, Replication};
-pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState};
+pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
 pub use stop::StopEffect;
 pub use survey::Survey;
 pub use transaction::BlockingTransaction;

@@ -6,7 +6,7 @@ use kr_wire::ids::NodeId;
 
 /// Time without a fetch after which a replica counts as silent, as in Kafka (`controller.quorum.fetch.timeout.ms`).
 /// Replicas fetch twice a second even if nothing changes.
-const SILENT_AFTER: Duration = Duration::from_secs(2);
+pub const SILENT_AFTER: Duration = Duration::from_secs(2);
 
 /// Number of records that a healthy replica may lack at any moment.
 const TOLERATED_LAG: i64 = 5;

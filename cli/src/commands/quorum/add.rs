@@ -2,7 +2,7 @@
 //! address from the controller's registration, so the configuration of the new node is not needed.
 
 use kr_client::admin::{Nodes, QuorumReplica, QuorumStatus};
-use kr_client::health::ReplicaState;
+use kr_client::health::{ReplicaState, SILENT_AFTER};
 use kr_client::options::Address;
 use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
@@ -71,8 +71,13 @@ published!(VoterAddRow, "quorum add");
 pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let id = NodeId(args.controller);
-    let quorum = super::describe_quorum(&client).await?;
+    let mut quorum = super::describe_quorum(&client).await?;
     super::require_dynamic(&client, &quorum, &format!("add voter {id}")).await?;
+    if directory_of(&quorum, id, args.directory_id).is_err_and(|error| error.kind == Kind::Refused) {
+        // A disk that was replaced a moment ago still seems to be in use.
+        tokio::time::sleep(SILENT_AFTER).await;
+        quorum = super::describe_quorum(&client).await?;
+    }
     let directory = directory_of(&quorum, id, args.directory_id)?;
     let endpoints = if args.endpoints.is_empty() {
         let nodes = client.describe_nodes(false).await?;
