@@ -26,12 +26,13 @@ use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
 use kr_client::safety::{Guard, Operation};
 use kr_client::undo::UndoData;
 use kr_registry::Registry;
+use kr_text::causes::with_causes;
 
 use crate::args::ChangeArgs;
 use crate::cluster_identity::cluster_identity;
 use crate::confirm::{Question, confirm_for};
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind, with_causes};
+use crate::error::{CliError, Exit, Kind};
 use crate::output::{Failure, Item, Report};
 
 /// Risk of a change. It decides whether the user has to confirm.

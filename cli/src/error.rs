@@ -8,6 +8,7 @@ use std::io;
 use std::process::ExitCode;
 
 use kr_client::ErrorClass;
+use kr_text::causes::with_causes;
 use kr_text::escape::escape;
 
 use crate::io::Io;
@@ -222,19 +223,4 @@ pub fn report(error: CliError, io: &mut Io) -> Exit {
         }
     }
     error.kind.exit()
-}
-
-/// Returns the message of an error and its causes on one line, without repetitions.
-pub fn with_causes(error: &(dyn StdError + 'static)) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        let message = error.to_string();
-        if !text.ends_with(&message) {
-            text.push_str(": ");
-            text.push_str(&message);
-        }
-        cause = error.source();
-    }
-    text
 }

@@ -204,14 +204,7 @@ fn describe_code(what: &Attempt, code: ErrorCode, message: Option<&str>) -> Stri
 impl Error {
     /// Formats the error with its causes on one line.
     pub fn with_causes(&self) -> String {
-        let mut text = self.to_string();
-        for cause in std::iter::successors(std::error::Error::source(self), |cause| cause.source()) {
-            let message = cause.to_string();
-            if !text.ends_with(&message) {
-                text = format!("{text}: {message}");
-            }
-        }
-        text
+        kr_text::causes::with_causes(self)
     }
 
     /// Creates an error for an error code of a broker.

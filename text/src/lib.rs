@@ -7,8 +7,9 @@
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
 //! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
-//! text. Nothing here is specific to Kafka.
+//! text. [`causes`] joins the messages of an error. Nothing here is specific to Kafka.
 
+pub mod causes;
 pub mod count;
 pub mod document;
 pub mod duration;

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -87,7 +88,7 @@ pub(super) async fn versions(
         let client = client.clone();
         asked.spawn(async move {
             let answer = match timeout(wait, client.node_versions_now(Route::Broker(id))).await {
-                Ok(answer) => answer.map_err(|error| crate::error::with_causes(&error)),
+                Ok(answer) => answer.map_err(|error| with_causes(&error)),
                 Err(_) => Err(no_answer_within(wait)),
             };
             (id, answer)

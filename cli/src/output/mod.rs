@@ -18,6 +18,7 @@ pub mod table;
 mod yaml;
 
 use kr_client::ErrorClass;
+use kr_text::causes::with_causes;
 use kr_wire::error_code::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -112,7 +113,7 @@ impl Failure {
         Self {
             code: code.map(|code| code.0),
             name: code.map_or(error.kind.name(), |code| code.name()).to_owned(),
-            message: crate::error::with_causes(error),
+            message: with_causes(error),
             target: String::new(),
             hint: error.hints.first().cloned(),
             kind: error.kind,
@@ -143,7 +144,7 @@ impl Failure {
         Self {
             code: code.map(|code| code.0),
             name: name.to_owned(),
-            message: crate::error::with_causes(error),
+            message: with_causes(error),
             target: target.into(),
             hint: error.hint().map(str::to_owned),
             kind: error.class().into(),

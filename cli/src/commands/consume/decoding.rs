@@ -8,10 +8,10 @@ use kr_records::decode::TOPICS;
 use kr_records::output::RecordOutput;
 use kr_records::schemas::{DecoderOptions, FixedSchema, RecordDecoder, RecordField, SchemaChoice};
 use kr_schema::Message;
+use kr_text::causes::with_causes;
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::error::with_causes;
 
 /// Returns true if `--decode` refers to Kafka's internal records and not to schemas.
 pub fn is_internal(args: &ConsumeArgs, topics: &[Arc<str>]) -> bool {

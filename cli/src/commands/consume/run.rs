@@ -12,12 +12,12 @@ use kr_client::{
 use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordOutput};
 use kr_records::schemas::RecordField;
 use kr_schema::SchemaId;
+use kr_text::causes::with_causes;
 use kr_wire::ids::Offset;
 
 use super::notices;
 use super::partitions::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::error::with_causes;
 use crate::signals;
 
 /// Interval between offset commits.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use kr_client::admin::ConfigTarget;
 use kr_client::consume::LogMarks;
 use kr_client::{AcknowledgeType, Error, ErrorCode, ShareChunk, ShareConsumer, ShareEvent, ShareOptions};
+use kr_text::causes::with_causes;
 use kr_text::shell::operand;
 use kr_wire::ids::Offset;
 
@@ -132,7 +133,7 @@ impl Work {
                     context.warn(&format!("warning: {error}: the records will be delivered again"));
                 }
                 ShareEvent::Delayed(error) => {
-                    context.warn(&format!("warning: {}; retrying", crate::error::with_causes(&error)));
+                    context.warn(&format!("warning: {}; retrying", with_causes(&error)));
                 }
                 ShareEvent::Quiet(since) if !follows && since >= QUIET => return Ok(EndReason::Quiet),
                 ShareEvent::Quiet(_) => {}

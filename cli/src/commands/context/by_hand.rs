@@ -4,9 +4,11 @@ use std::path::Path;
 
 use toml_edit::{DocumentMut, TableLike};
 
+use kr_text::causes::with_causes;
+
 use crate::config::Store;
 use crate::context::Context;
-use crate::error::{CliError, with_causes};
+use crate::error::CliError;
 
 /// Prefix of error lines in the editor; they are removed before parsing.
 const ERROR_PREFIX: &str = "# wrong: ";

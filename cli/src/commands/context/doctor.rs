@@ -8,11 +8,11 @@ use kr_client::Options;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
+use kr_text::causes::with_causes;
 use tokio::task::JoinSet;
 
 use super::tunnel_advice::{self, Advertised};
 use crate::commands::prelude::*;
-use crate::error::with_causes;
 
 /// Number of days before the expiry of a certificate at which it is reported.
 const EXPIRY_DAYS: i64 = 14;

@@ -14,6 +14,7 @@ use kr_client::health::{
 };
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -134,7 +135,7 @@ impl Evidence {
             Ok(Err(error)) if error.class() == ErrorClass::Denied => {
                 self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
             }
-            Ok(Err(error)) => self.silent_quorum = Some(crate::error::with_causes(&error)),
+            Ok(Err(error)) => self.silent_quorum = Some(with_causes(&error)),
             Err(_) => self.silent_quorum = Some(no_answer_within(wait)),
         }
         if self.silent_quorum.is_some() {

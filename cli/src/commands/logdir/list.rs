@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::{LogDir, LogDirs};
+use kr_text::causes::with_causes;
 
 use super::{describe_directories, failures};
 use crate::commands::broker::set::BrokerSet;
@@ -115,7 +116,7 @@ fn row(dir: &LogDir) -> LogdirRow {
         bytes: dir.replicas.iter().filter_map(|replica| u64::try_from(replica.bytes).ok()).sum(),
         total_bytes: dir.total_bytes,
         usable_bytes: dir.usable_bytes,
-        error: dir.failure.as_ref().map(|error| crate::error::with_causes(error)),
+        error: dir.failure.as_ref().map(|error| with_causes(error)),
         ..LogdirRow::default()
     }
 }

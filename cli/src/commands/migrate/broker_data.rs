@@ -3,9 +3,8 @@
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigTarget, Listing};
 use kr_client::{Client, Error};
 use kr_migrate::verify::BrokerMetadata;
+use kr_text::causes::with_causes;
 use kr_wire::error_code::ErrorCode;
-
-use crate::error::with_causes;
 
 /// Number of topics per config request. The response has about 2 KB per topic.
 const CONFIGS_AT_ONCE: usize = 1_000;

@@ -12,10 +12,11 @@ use kr_migrate::source::disks::Disk;
 use kr_migrate::source::logs::Logs;
 use kr_migrate::source::texts::Text;
 use kr_migrate::source::zk_servers::ZkServer;
+use kr_text::causes::with_causes;
 
 use super::files::expand;
 use crate::context::Context;
-use crate::error::{CliError, with_causes};
+use crate::error::CliError;
 
 /// Maximum time to wait for a ZooKeeper server.
 const ZK_TIMEOUT: Duration = Duration::from_secs(5);

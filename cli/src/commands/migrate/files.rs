@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::error::{CliError, with_causes};
+use kr_text::causes::with_causes;
+
+use crate::error::CliError;
 
 /// Returns the matching files, sorted and without duplicates.
 ///

@@ -2,13 +2,13 @@
 
 use kr_migrate::checks::{Input, Severity};
 use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, assess};
+use kr_text::causes::with_causes;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::inputs::InputArgs;
 use super::state::StateReader;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
-use crate::error::with_causes;
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for

@@ -8,11 +8,12 @@ use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, Route};
 use kr_migrate::phase::Node;
 use kr_migrate::source::kafka::{KafkaLogDir, KafkaNode, Mode};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 
 use crate::context::Context;
-use crate::error::{CliError, with_causes};
+use crate::error::CliError;
 
 /// Maximum time to wait for a node.
 pub(super) const NODE_WAIT: Duration = Duration::from_secs(3);

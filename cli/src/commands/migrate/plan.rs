@@ -4,6 +4,7 @@ use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
+use kr_text::causes::with_causes;
 
 use super::access::AccessArgs;
 use super::config::create_files;
@@ -12,7 +13,6 @@ use super::inputs::{InputArgs, Inputs};
 use super::nodes::request_nodes;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
-use crate::error::with_causes;
 
 const EXAMPLES: &str = "Examples:
   kr migrate plan --properties 'brokers/*/server.properties' --zk-data /var/lib/zookeeper

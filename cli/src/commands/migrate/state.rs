@@ -12,6 +12,7 @@ use kr_migrate::phase::{Facts, Health, LogFacts, Node, Quorum, ZooKeeper};
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 use kr_migrate::source::metadata_log::MetadataLog;
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 
 use super::inputs::Inputs;
@@ -19,7 +20,7 @@ use super::metadata::{CachedLog, MetadataArgs};
 use super::nodes::{self, NODE_WAIT};
 use super::source::{CachedSource, SourceArgs};
 use crate::context::Context;
-use crate::error::{CliError, Kind, with_causes};
+use crate::error::{CliError, Kind};
 
 /// Maximum number of requests to brokers that report no brokers, which happens briefly when the controller changes.
 const TRIES: u32 = 5;

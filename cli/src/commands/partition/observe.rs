@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::ErrorCode;
 use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 
@@ -128,7 +129,7 @@ fn replica_row(
         has_failed: failed_dir.is_some()
             || error.is_some_and(|error| error.code() == Some(ErrorCode::KAFKA_STORAGE_ERROR)),
         is_offline: partition.offline.contains(&node),
-        trouble: failed_dir.or_else(|| error.map(|error| crate::error::with_causes(error))),
+        trouble: failed_dir.or_else(|| error.map(|error| with_causes(error))),
     }
 }
 
@@ -160,7 +161,7 @@ fn dirs_by_replica(dirs: LogDirs) -> Dirs {
     for (broker, dirs) in dirs {
         for dir in dirs.into_iter().flatten() {
             if let Some(error) = &dir.failure {
-                found.trouble.insert(broker, crate::error::with_causes(error));
+                found.trouble.insert(broker, with_causes(error));
             }
             for replica in dir.replicas.into_iter().filter(|replica| !replica.is_future) {
                 let bytes = u64::try_from(replica.bytes).unwrap_or(0);

@@ -3,10 +3,10 @@
 use kr_records::schemas::{
     EncodeError, EncoderOptions, FieldRule, IdPlace, RecordEncoder, RecordField, SchemaChoice, SchemaName,
 };
+use kr_text::causes::with_causes;
 
 use crate::commands::prelude::*;
 use crate::commands::record_schemas::{HEADING, RecordSchemaArgs};
-use crate::error::with_causes;
 
 /// Options for encoding.
 #[derive(Debug, Args)]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
+use kr_text::causes::with_causes;
 
 use super::health::{HealthArgs, HealthFacts, PartitionHealth};
 use super::measure::{self, Ends, ReplicaBytes};
@@ -214,10 +215,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.size {
         let (bytes, failed) = ReplicaBytes::of(&client, &topics).await;
         for (broker, error) in failed {
-            context.warn(&format!(
-                "warning: no sizes from broker {broker}: {}",
-                crate::error::with_causes(&error)
-            ));
+            context.warn(&format!("warning: no sizes from broker {broker}: {}", with_causes(&error)));
         }
         found.bytes = Some(bytes);
     }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
+use kr_text::causes::with_causes;
 use kr_text::shell::option;
 use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
@@ -18,7 +19,7 @@ use crate::command_runner::CommandRunner;
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
 use crate::environment::Environment;
-use crate::error::{CliError, Kind, with_causes};
+use crate::error::{CliError, Kind};
 use crate::hint::cluster_options;
 use crate::io::Io;
 
@@ -129,7 +130,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
     };
     let supervisor = dev_name.and_then(|name| crate::commands::dev::supervisor(context, &name));
     let environment = context.environment.clone();
-    let registry = context.registry().map_err(|error| crate::error::with_causes(&error).into());
+    let registry = context.registry().map_err(|error| with_causes(&error).into());
     let runner = CommandRunner { global, config, environment, client: client.clone(), registry, supervisor };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
 }

@@ -7,6 +7,7 @@ mod condition;
 use std::time::{Duration, Instant};
 
 use kr_client::options::Deadline;
+use kr_text::causes::with_causes;
 
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
@@ -128,7 +129,7 @@ async fn check_conditions(
             Some(client) => match condition.check(client).await {
                 Ok(seen) => seen,
                 Err(error) if error.kind == Kind::Denied => return Err(error),
-                Err(error) => (false, crate::error::with_causes(&error)),
+                Err(error) => (false, with_causes(&error)),
             },
         };
         let after_ms = began.elapsed().as_millis();

@@ -6,7 +6,9 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Loaded, ZkFiles, ZkFilesError, explain};
+use kr_text::causes::with_causes;
+
+use super::{Loaded, ZkFiles, ZkFilesError};
 use crate::tree::Tree;
 
 /// Maximum number of paths in a note.
@@ -50,7 +52,7 @@ impl Members {
         for (path, files) in &self.members {
             match (files.load(), newest.take()) {
                 (Err(error), before) => {
-                    notes.push(format!("ignoring {}: {}", path.display(), explain(&error)));
+                    notes.push(format!("ignoring {}: {}", path.display(), with_causes(&error)));
                     failure.get_or_insert(error);
                     newest = before;
                 }

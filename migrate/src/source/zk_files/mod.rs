@@ -9,6 +9,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kr_text::causes::with_causes;
+
 use crate::tree::Tree;
 
 mod compressed;
@@ -170,7 +172,7 @@ impl ZkFiles {
             if let Some(next) = gap {
                 return Err(ZkFilesError::Gap { last: zxid, next, path: path.clone(), damage });
             }
-            damage = ended.err().map(|error| format!("{} {}", path.display(), explain(&error)));
+            damage = ended.err().map(|error| format!("{} {}", path.display(), with_causes(&error)));
             notes.extend(damage.clone());
         }
         Ok(Loaded { tree: replay.tree, zxid, sessions: replay.sessions, notes })
@@ -184,7 +186,7 @@ impl ZkFiles {
             match read.and_then(Snapshot::read) {
                 Ok(snapshot) => return Ok((snapshot.into(), *zxid)),
                 Err(error) => {
-                    notes.push(format!("ignoring snapshot {}: {}", path.display(), explain(&error)));
+                    notes.push(format!("ignoring snapshot {}: {}", path.display(), with_causes(&error)));
                     newest_error.get_or_insert((path.clone(), error));
                 }
             }
@@ -241,20 +243,6 @@ fn follows(last: i64, next: i64) -> bool {
 fn zxid_of(suffix: &str) -> Option<i64> {
     let hex = suffix.strip_suffix(".gz").or_else(|| suffix.strip_suffix(".snappy")).unwrap_or(suffix);
     i64::from_str_radix(hex, 16).ok().filter(|zxid| *zxid >= 0)
-}
-
-/// Returns an error and its causes on one line.
-fn explain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(inner) = cause {
-        let more = inner.to_string();
-        if !text.contains(&more) {
-            text = format!("{text}: {more}");
-        }
-        cause = inner.source();
-    }
-    text
 }
 
 #[cfg(test)]

@@ -281,7 +281,7 @@ fn unrelated_directory_is_rejected() {
     let none = Path::new("/there/is/nothing");
     assert!(matches!(ZkFiles::open(&[none]), Err(ZkFilesError::Directory { .. })));
     let error = load(&[("snapshot.4", b"not a snapshot at all")]).expect_err("no snapshot");
-    assert!(explain(&error).contains("does not start with the header of a snapshot"), "{error}");
+    assert!(with_causes(&error).contains("does not start with the header of a snapshot"), "{error}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use kr_client::admin::{Listing, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{FaultTolerance, MinIsr};
 use kr_client::{Error, ErrorClass, Route, Topics};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -59,7 +60,7 @@ impl Evidence {
         let mut counted = stopped.clone();
         for (id, answer) in answers {
             let topics = match answer {
-                Ok(_) => topics_of(client, id).await.map_err(|error| crate::error::with_causes(&error)),
+                Ok(_) => topics_of(client, id).await.map_err(|error| with_causes(&error)),
                 Err(why) => Err(why),
             };
             match topics {

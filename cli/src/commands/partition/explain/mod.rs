@@ -12,6 +12,7 @@ use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::health::{AddedReplicas, BlockingTransaction, MinIsr, Replication};
 use kr_client::{Error, ErrorClass, Route};
+use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -22,7 +23,6 @@ use crate::commands::prelude::*;
 use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::topic::measure::config_values;
 use crate::commands::unconfirmed;
-use crate::error::with_causes;
 use crate::spans::parse_duration;
 use reasons::{Evidence, Facts, ReplicaObservations, State};
 
