@@ -8,6 +8,7 @@ import collections
 import os
 import sys
 import time
+from typing import NoReturn
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message, Producer, TopicPartition
 
@@ -19,17 +20,30 @@ WORK = 0.025
 # Number of orders that a consumer receives or commits at once.
 BATCH = 40
 WRONG = 3
+# Consumers live until the process ends, because librdkafka can hang in their destructor during a fault.
+CONSUMERS: list[Consumer] = []
+
+
+def new_consumer(settings: dict) -> Consumer:
+    CONSUMERS.append(Consumer(SERVERS | settings))
+    return CONSUMERS[-1]
+
+
+def end(code: int) -> NoReturn:
+    """Exits without running destructors."""
+    sys.stdout.flush()
+    os._exit(code)
 
 
 def check(problem: str, orders: set[int]) -> None:
     if orders:
         print(f"{len(orders)} orders {problem}")
-        sys.exit(WRONG)
+        end(WRONG)
 
 
 def stored() -> list[int]:
     """Reads all orders of the topic."""
-    consumer = Consumer(SERVERS | {"group.id": "audit", "enable.partition.eof": True, "enable.auto.commit": False})
+    consumer = new_consumer({"group.id": "audit", "enable.partition.eof": True, "enable.auto.commit": False})
     consumer.assign([TopicPartition(TOPIC, index, OFFSET_BEGINNING) for index in range(PARTITIONS)])
     orders, ended = [], set()
     while len(ended) < PARTITIONS:
@@ -83,7 +97,7 @@ def commits(is_corrected: bool, protocol: str = "classic") -> None:
     """Processes each order at least once. The bug: it commits orders when it receives them."""
     send_all({"enable.idempotence": True}, work=0)
     settings = {"group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False}
-    consumer = Consumer(SERVERS | settings)
+    consumer = new_consumer(settings)
     backlog: collections.deque[Message] = collections.deque()
     uncommitted: list[Message] = []
     processed, received = set(), set()
@@ -91,7 +105,7 @@ def commits(is_corrected: bool, protocol: str = "classic") -> None:
     def commit(messages: list[Message]) -> None:
         ends = {message.partition(): message.offset() + 1 for message in messages}
         try:
-            consumer.commit(offsets=[TopicPartition(TOPIC, *end) for end in ends.items()], asynchronous=False)
+            consumer.commit(offsets=[TopicPartition(TOPIC, *pair) for pair in ends.items()], asynchronous=False)
         except KafkaException as error:
             print(f"a commit failed, which at most repeats work: {error}", file=sys.stderr)
 
@@ -127,3 +141,4 @@ def consumer_protocol_commits(is_corrected: bool) -> None:
 if __name__ == "__main__":
     applications = [idempotence, delivery, patient_delivery, commits, consumer_protocol_commits]
     {application.__name__: application for application in applications}[sys.argv[1]](sys.argv[2] == "corrected")
+    end(0)
