@@ -1,6 +1,6 @@
 """Command lines of the suite for partial rights. The suite fills in the words in braces."""
 
-# Commands without a cluster, and those that need ZooKeeper or a migration in progress.
+# Commands that send nothing to brokers, and those that need ZooKeeper or a migration in progress.
 NOT_COVERED = (
     "kr-completion",
     "kr-context-add",
@@ -34,6 +34,7 @@ NOT_COVERED = (
     "kr-migrate-rollback",
     "kr-migrate-verify",
     "kr-migrate-watch",
+    "kr-schema",
     "kr-undo-list",
 )
 
