@@ -115,8 +115,8 @@ impl Simulation {
         }
     }
 
-    /// Starts the removed broker again if a partition may wait for it. It can have replicas that were assigned before
-    /// it stopped and committed afterwards. If it led one last, only an unclean election could do without it.
+    /// Restarts the removed broker if a partition without a leader has a replica on it. This happens if an assignment
+    /// is committed after the broker has stopped. A partition waits for its last known leader.
     fn recall_stopped_broker(&mut self, id: i32) {
         let partitions = || self.checks.image().1.topics().flat_map(|topic| topic.partitions.values());
         let is_awaited =

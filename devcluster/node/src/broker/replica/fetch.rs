@@ -240,7 +240,7 @@ fn is_settled(
     answer.error.is_ok()
         && answer.diverging_epoch.is_none()
         && partition.is_caught_up_at(target.asked.fetch_offset)
-        // Otherwise a late fetch from an earlier connection has replaced the offset, and the next fetch restores it.
+        // A late fetch from an old connection can overwrite the recorded offset. The next fetch must correct it.
         && progress.is_some_and(|progress| progress.log_end == Some(target.asked.fetch_offset))
         // Otherwise the next fetch is another attempt to join the ISR.
         && partition.maximal_isr_contains(follower.id)
