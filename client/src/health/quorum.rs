@@ -54,11 +54,6 @@ impl ReplicaProgress {
     pub fn keeps_up(self) -> bool {
         matches!(self.state(), ReplicaState::Current | ReplicaState::Unknown)
     }
-
-    /// Returns the time within which some replicas may not have fetched from a new leader.
-    pub const fn settling() -> Duration {
-        SILENT_AFTER
-    }
 }
 
 /// Fault tolerance of a quorum.

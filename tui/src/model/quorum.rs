@@ -1,6 +1,6 @@
 //! Table of the quorum's replicas. A row is the index of the replica: voters come first, then observers.
 
-use kr_client::health::{ReplicaProgress, ReplicaState};
+use kr_client::health::{ReplicaProgress, ReplicaState, SILENT_AFTER};
 
 use crate::event::EventTime;
 use crate::snapshot::{Quorum, QuorumReplica, Time};
@@ -156,10 +156,10 @@ fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
     let as_of = cluster_state.quorum.as_ref().map_or(cluster_state.now, |seen| seen.as_of);
     cluster_state.terms.front().is_some_and(|term| match term.since {
         // Time by the controller's clock.
-        EventTime::At(since) => now.since(since) <= ReplicaProgress::settling(),
+        EventTime::At(since) => now.since(since) <= SILENT_AFTER,
         // It was already the leader at the first poll.
         EventTime::Between(from, _) if from.0 <= 0 => false,
-        EventTime::Between(_, since) => as_of.since(since) <= ReplicaProgress::settling(),
+        EventTime::Between(_, since) => as_of.since(since) <= SILENT_AFTER,
     })
 }
 
