@@ -22,13 +22,19 @@ fn observers(user: &User) -> Vec<i64> {
 
 /// Repeats a command that depends on the progress of the cluster.
 fn eventually(user: &User, line: &str) {
+    eventually_without(user, line, &[]);
+}
+
+/// Like [`eventually`], but no attempt may end with one of these exit codes.
+fn eventually_without(user: &User, line: &str, codes: &[i32]) {
     let began = Instant::now();
     loop {
         let output = user.kr(&words(line));
         if output.status.success() {
             return;
         }
-        assert!(began.elapsed() < Duration::from_secs(60), "kr {line}: {output:?}");
+        let may_repeat = output.status.code().is_some_and(|code| !codes.contains(&code));
+        assert!(may_repeat && began.elapsed() < Duration::from_secs(60), "kr {line}: {output:?}");
     }
 }
 
@@ -95,7 +101,8 @@ fn disk_of_a_voter_is_replaced_like_in_production() {
     let (code, error) = user.fails(&words("dev node replace-disk 3 --yes"));
     assert!(code == 6 && error.contains("no majority"), "{error}");
     eventually(&user, "quorum remove 2 --yes");
-    user.done(&words("quorum add 2 --yes"));
+    // The new directory may be late, but the lost one is never a reason to refuse.
+    eventually_without(&user, "quorum add 2 --yes", &[6]);
     restart(&user);
     assert_eq!(observers(&user), [0; 0]);
     user.done(&words("wait --for isr-full --timeout 60s"));

@@ -141,17 +141,18 @@ impl Raft {
         }
     }
 
-    /// Returns the state of the quorum.
+    /// Returns the state of the quorum. Clients compute the age of each fetch from `now`, so the time of the last
+    /// event would not do.
     ///
     /// Fails with [`Refusal::NotLeaderOrFollower`] if this node is not the leader.
-    pub fn describe(&self) -> Result<QuorumView, Refusal> {
+    pub fn describe(&self, now: Now) -> Result<QuorumView, Refusal> {
         let State::Leader(leader) = &self.state else { return Err(Refusal::NotLeaderOrFollower) };
         let session = self.config.timers.observer_session;
-        let own = ReplicaView::of_leader(self.own_key(), self.log.end, self.now);
+        let own = ReplicaView::of_leader(self.own_key(), self.log.end, now);
         // Only the voter set assigns directories to voters. A static one has none.
         let mut voters = leader.progress.voter_views(own);
         voters.iter_mut().for_each(|voter| voter.replica = self.voters().key(voter.replica.id));
-        let mut observers = leader.progress.observer_views(self.now.mono, session);
+        let mut observers = leader.progress.observer_views(now.mono, session);
         if !self.is_voter() {
             observers.push(own);
             observers.sort_by_key(|observer| observer.replica);

@@ -270,7 +270,7 @@ impl Bench {
         let nodes = self.machines.values().filter_map(|machine| machine.node.as_ref());
         let next = nodes.filter_map(Node::next_deadline).min().unwrap_or(limit).min(limit);
         let next = next.max(self.now.mono + Duration::from_micros(1));
-        self.now.wall_ms += ((next - self.now.mono).as_micros() / 1000) as i64;
+        self.now.wall_ms += (next.0 / 1000 - self.now.mono.0 / 1000) as i64;
         self.now.mono = next;
         for id in 1..=3 {
             self.handle(id, Event::Tick);

@@ -7,8 +7,11 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::add_raft_voter_request::Listener;
+use kr_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use kr_wire::messages::update_features_request::FeatureUpdateKey;
-use kr_wire::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateFeaturesRequest};
+use kr_wire::messages::{
+    AddRaftVoterRequest, DescribeQuorumRequest, RemoveRaftVoterRequest, TopicName, UpdateFeaturesRequest,
+};
 
 use crate::bench::Bench;
 
@@ -65,6 +68,18 @@ fn upgrade(bench: &mut Bench, validate_only: bool) -> ErrorCode {
     ErrorCode(response.error_code)
 }
 
+/// Returns the milliseconds since the last fetch of the only observer, by the clock that the leader reports.
+fn fetch_age_of_observer(bench: &mut Bench) -> i64 {
+    let topic = TopicData::default()
+        .with_topic_name(TopicName("__cluster_metadata".into()))
+        .with_partitions(vec![PartitionData::default()]);
+    let request = RequestKind::DescribeQuorum(DescribeQuorumRequest::default().with_topics(vec![topic]));
+    let ResponseKind::DescribeQuorum(response) = bench.ask(1, 2, &request) else { panic!("another answer") };
+    let quorum = &response.topics[0].partitions[0];
+    let leader = quorum.current_voters.iter().find(|voter| voter.replica_id == quorum.leader_id);
+    leader.expect("a voter leads").last_fetch_timestamp - quorum.observers[0].last_fetch_timestamp
+}
+
 fn voters(bench: &Bench, id: i32) -> Vec<i32> {
     bench.node(id).status().quorum.voters.keys().map(|id| id.0).collect()
 }
@@ -95,6 +110,19 @@ fn only_a_running_controller_with_the_requested_port_and_directory_is_added() {
     }
     assert_eq!(add(&mut bench, addition(3)), ErrorCode::NONE);
     bench.run_until("node 3 is a voter", |bench| bench.node(3).status().quorum.state == "follower");
+}
+
+#[test]
+fn age_of_a_fetch_grows_with_the_clock_between_the_fetches_of_other_replicas() {
+    let mut bench = Bench::start_with(two_voters);
+    bench.kill(3);
+    bench.run_for(Duration::from_millis(10));
+    let (began, first_age) = (bench.now(), fetch_age_of_observer(&mut bench));
+    for _ in 0..20 {
+        bench.run_for(Duration::from_millis(110));
+        let growth = Duration::from_millis((fetch_age_of_observer(&mut bench) - first_age) as u64);
+        assert_eq!(began + growth, bench.now());
+    }
 }
 
 #[test]

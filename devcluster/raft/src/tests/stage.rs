@@ -241,7 +241,7 @@ impl Stage {
     }
 
     pub(crate) fn describe(&mut self, id: i32) {
-        let described = self.machines[&id].raft.as_ref().expect("node is up").describe();
+        let described = self.machines[&id].raft.as_ref().expect("node is up").describe(self.now(id));
         match described {
             Ok(view) => self.log.extend(text::quorum(&view)),
             Err(refusal) => self.log.push(format!("{id}: {refusal}")),

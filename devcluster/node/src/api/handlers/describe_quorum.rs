@@ -23,12 +23,17 @@ use crate::quorum::Quorum;
 const FIRST_WITH_NODES: i16 = 2;
 
 /// Handles DescribeQuorum on the controller listener, and forwarded requests.
-pub(crate) fn handle(_: &mut Env, quorum: &Quorum, ctx: &Context, request: &DescribeQuorumRequest) -> Answer {
+pub(crate) fn handle(
+    env: &mut Env,
+    quorum: &Quorum,
+    ctx: &Context,
+    request: &DescribeQuorumRequest,
+) -> Answer {
     let raft = &quorum.raft;
     let response = if !asks_for_metadata_log(request) {
         unknown_partitions(request)
     } else {
-        match raft.describe() {
+        match raft.describe(env.now) {
             Ok(view) => described(raft, &view, ctx.version),
             Err(refusal) => DescribeQuorumResponse::default()
                 .with_error_code(refusal.code())
