@@ -74,7 +74,7 @@ static TABLE: &[Row] = table! {
     DeleteRecords => Partition After [REQUEST_TIMED_OUT];
     ShareAcknowledge => Partition Before [INVALID_RECORD_STATE];
     ShareFetch ShareAcknowledge => Request Before [
-        GROUP_AUTHORIZATION_FAILED INVALID_SHARE_SESSION_EPOCH SHARE_SESSION_NOT_FOUND];
+        GROUP_AUTHORIZATION_FAILED INVALID_REQUEST INVALID_SHARE_SESSION_EPOCH SHARE_SESSION_NOT_FOUND];
     ShareFetch => Request Before [SHARE_SESSION_LIMIT_REACHED];
 
     // Discovery. The topics of a listing are known only from its response.
@@ -99,26 +99,33 @@ static TABLE: &[Row] = table! {
     ConsumerGroupHeartbeat ShareGroupHeartbeat StreamsGroupHeartbeat => Request Before [
         FENCED_MEMBER_EPOCH GROUP_ID_NOT_FOUND GROUP_MAX_SIZE_REACHED INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED];
     ConsumerGroupHeartbeat => Request Before [
-        FENCED_INSTANCE_ID INVALID_REGULAR_EXPRESSION UNRELEASED_INSTANCE_ID UNSUPPORTED_ASSIGNOR];
+        FENCED_INSTANCE_ID INVALID_REGULAR_EXPRESSION UNSUPPORTED_ASSIGNOR];
+    ConsumerGroupHeartbeat StreamsGroupHeartbeat => Request Before [UNRELEASED_INSTANCE_ID];
     StreamsGroupHeartbeat => Request Before [
-        STREAMS_INVALID_TOPOLOGY STREAMS_INVALID_TOPOLOGY_EPOCH STREAMS_TOPOLOGY_FENCED];
+        CLUSTER_AUTHORIZATION_FAILED STREAMS_INVALID_TOPOLOGY STREAMS_INVALID_TOPOLOGY_EPOCH STREAMS_TOPOLOGY_FENCED];
 
     // Committed offsets.
     OffsetCommit TxnOffsetCommit => Partition Before [
         COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE FENCED_INSTANCE_ID GROUP_AUTHORIZATION_FAILED
         GROUP_ID_NOT_FOUND ILLEGAL_GENERATION INVALID_COMMIT_OFFSET_SIZE NOT_COORDINATOR OFFSET_METADATA_TOO_LARGE
         REBALANCE_IN_PROGRESS STALE_MEMBER_EPOCH UNKNOWN_MEMBER_ID];
+    OffsetCommit => Partition Before [FENCED_MEMBER_EPOCH];
     OffsetCommit TxnOffsetCommit => Partition After [REQUEST_TIMED_OUT];
     OffsetFetch DescribeShareGroupOffsets => Group Before [
-        COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE GROUP_AUTHORIZATION_FAILED NOT_COORDINATOR];
+        COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE GROUP_AUTHORIZATION_FAILED GROUP_ID_NOT_FOUND
+        NOT_COORDINATOR];
+    DescribeShareGroupOffsets => Group Before [INVALID_REQUEST];
     OffsetFetch => Group Before [STALE_MEMBER_EPOCH UNKNOWN_MEMBER_ID];
     OffsetFetch => Partition Before [UNSTABLE_OFFSET_COMMIT];
     OffsetDelete AlterShareGroupOffsets DeleteShareGroupOffsets => Request Before [
         COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE GROUP_AUTHORIZATION_FAILED GROUP_ID_NOT_FOUND
         NON_EMPTY_GROUP NOT_COORDINATOR];
+    OffsetDelete => Request Before [INVALID_GROUP_ID];
+    AlterShareGroupOffsets DeleteShareGroupOffsets => Request Before [INVALID_REQUEST KAFKA_STORAGE_ERROR];
     OffsetDelete => Partition Before [GROUP_SUBSCRIBED_TO_TOPIC];
     OffsetCommit TxnOffsetCommit OffsetFetch OffsetDelete => Partition Before [
         TOPIC_AUTHORIZATION_FAILED UNKNOWN_TOPIC_OR_PARTITION];
+    OffsetCommit TxnOffsetCommit OffsetFetch => Partition Before [UNKNOWN_TOPIC_ID];
 
     // Transactions.
     InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn => Request Before [
@@ -129,15 +136,17 @@ static TABLE: &[Row] = table! {
     AddOffsetsToTxn => Request Before [GROUP_AUTHORIZATION_FAILED];
     AddPartitionsToTxn => Partition Before [TOPIC_AUTHORIZATION_FAILED UNKNOWN_TOPIC_OR_PARTITION];
     TxnOffsetCommit => Partition Before [
-        CONCURRENT_TRANSACTIONS INVALID_PRODUCER_EPOCH INVALID_PRODUCER_ID_MAPPING INVALID_TXN_STATE
-        TRANSACTION_ABORTABLE TRANSACTIONAL_ID_AUTHORIZATION_FAILED];
+        CONCURRENT_TRANSACTIONS INVALID_PRODUCER_EPOCH INVALID_PRODUCER_ID_MAPPING INVALID_TXN_STATE PRODUCER_FENCED
+        TRANSACTION_ABORTABLE TRANSACTIONAL_ID_AUTHORIZATION_FAILED UNSUPPORTED_FOR_MESSAGE_FORMAT];
 
     // Administration of groups and transactions.
     DescribeGroups ConsumerGroupDescribe ShareGroupDescribe StreamsGroupDescribe DeleteGroups DescribeTransactions =>
         Entry Before [COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE NOT_COORDINATOR];
     DescribeGroups ConsumerGroupDescribe ShareGroupDescribe StreamsGroupDescribe DeleteGroups => Entry Before [
         GROUP_AUTHORIZATION_FAILED GROUP_ID_NOT_FOUND];
-    DeleteGroups => Entry Before [NON_EMPTY_GROUP];
+    ConsumerGroupDescribe ShareGroupDescribe StreamsGroupDescribe => Entry Before [
+        INVALID_GROUP_ID INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED];
+    DeleteGroups => Entry Before [INVALID_GROUP_ID NON_EMPTY_GROUP];
     DescribeTransactions => Entry Before [TRANSACTIONAL_ID_AUTHORIZATION_FAILED TRANSACTIONAL_ID_NOT_FOUND];
     ListGroups ListTransactions => Request Before [COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE];
 
@@ -148,7 +157,7 @@ static TABLE: &[Row] = table! {
     CreateTopics CreatePartitions => Entry Before [
         INVALID_PARTITIONS INVALID_REPLICA_ASSIGNMENT INVALID_REPLICATION_FACTOR POLICY_VIOLATION];
     CreateTopics => Entry Before [INVALID_CONFIG INVALID_TOPIC_EXCEPTION TOPIC_ALREADY_EXISTS];
-    DeleteTopics => Entry Before [TOPIC_DELETION_DISABLED UNKNOWN_TOPIC_ID];
+    DeleteTopics => Entry Before [INVALID_TOPIC_EXCEPTION TOPIC_DELETION_DISABLED UNKNOWN_TOPIC_ID];
     DescribeConfigs AlterConfigs IncrementalAlterConfigs => Entry Before [
         CLUSTER_AUTHORIZATION_FAILED GROUP_AUTHORIZATION_FAILED INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED];
     DeleteTopics CreatePartitions DescribeConfigs AlterConfigs IncrementalAlterConfigs => Entry Before [
@@ -161,6 +170,7 @@ static TABLE: &[Row] = table! {
     AlterPartitionReassignments AlterUserScramCredentials CreateAcls DeleteAcls ElectLeaders
     ListPartitionReassignments UnregisterBroker UpdateFeatures => Request Before [NOT_CONTROLLER REQUEST_TIMED_OUT];
     CreateAcls DeleteAcls DescribeAcls => Request Before [SECURITY_DISABLED];
+    UpdateFeatures => Request Before [FEATURE_UPDATE_FAILED INVALID_REQUEST];
 };
 
 fn rows(api_key: i16) -> impl Iterator<Item = &'static Row> {
@@ -239,6 +249,15 @@ mod tests {
             let mut codes: Vec<ErrorCode> = rows(api.key()).flat_map(|row| row.codes).copied().collect();
             codes.sort();
             assert_eq!(codes.windows(2).find(|pair| pair[0] == pair[1]), None, "{api}");
+        }
+    }
+
+    #[test]
+    fn unknown_topic_id_fails_a_partition_in_requests_for_records_and_offsets() {
+        use ApiKey::{Fetch, OffsetCommit, OffsetFetch, Produce, TxnOffsetCommit};
+        for api in [Produce, Fetch, OffsetCommit, TxnOffsetCommit, OffsetFetch] {
+            let placed = placement(api as i16, ErrorCode::UNKNOWN_TOPIC_ID);
+            assert_eq!(placed, Some((Scope::Partition, Timing::Before)), "{api:?}");
         }
     }
 
