@@ -1,7 +1,7 @@
 //! Finding about clients that repeat Metadata requests at a high rate.
 //!
 //! Only repetitions count. A client that asks for many different topics, or many instances that start at the same time,
-//! make no mistake.
+//! make no mistake. Nor does a client that asks again after an error, since a leader may have moved.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -12,7 +12,7 @@ use kr_wire::time::Now;
 use super::report::{ClientFinding, FindingKind};
 use super::windows::{Burst, Threshold, seconds};
 
-/// Repetitions that make a finding. A client with default settings that retries after errors stays below it.
+/// Repetitions that make a finding.
 const REPETITIONS: Threshold = Threshold { count: 30, within: Duration::from_secs(10) };
 /// Number of different requests to remember for a connection.
 const REMEMBERED: usize = 16;
@@ -28,24 +28,29 @@ pub(super) struct AskedMetadata {
 
 /// Repeated Metadata requests of one client.
 #[derive(Debug, Default)]
-pub(super) struct MetadataRepetitions(Burst);
+pub(super) struct MetadataRepetitions {
+    burst: Burst,
+    /// Number of failed requests of the client at its last Metadata request.
+    failed_requests: u64,
+}
 
 impl MetadataRepetitions {
-    /// Counts a request with this encoded body.
-    pub(super) fn add(&mut self, body: &[u8], asked: &mut AskedMetadata, now: Now) {
+    /// Counts a request with this encoded body, of a client that has had `failed_requests` so far.
+    pub(super) fn add(&mut self, body: &[u8], asked: &mut AskedMetadata, failed_requests: u64, now: Now) {
+        let follows_error = std::mem::replace(&mut self.failed_requests, failed_requests) < failed_requests;
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(body);
         if !asked.hashes.contains(&hash) {
             asked.hashes.truncate(REMEMBERED - 1);
             asked.hashes.push_front(hash);
         } else if asked.repetitions < FREE_REPETITIONS {
             asked.repetitions += 1;
-        } else {
-            self.0.add(now, REPETITIONS);
+        } else if !follows_error {
+            self.burst.add(now, REPETITIONS);
         }
     }
 
     pub(super) fn finding(&self) -> Option<ClientFinding> {
-        self.0.peak().map(|peak| ClientFinding {
+        self.burst.peak().map(|peak| ClientFinding {
             id: FindingKind::MetadataFlood,
             evidence: format!(
                 "repeated its Metadata requests {} times in {}",

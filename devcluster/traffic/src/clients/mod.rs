@@ -92,7 +92,9 @@ impl ClientTable {
         let mut event = None;
         match ApiKey::try_from(served.header.api_key) {
             Ok(ApiKey::Produce) => amounts.records = client.producing.add(served, &mut conn.written, now),
-            Ok(ApiKey::Metadata) => client.metadata.add(&served.request, &mut conn.metadata, now),
+            Ok(ApiKey::Metadata) => {
+                client.metadata.add(&served.request, &mut conn.metadata, client.errors.failed_requests, now);
+            }
             Ok(
                 ApiKey::OffsetCommit
                 | ApiKey::JoinGroup

@@ -285,6 +285,19 @@ fn only_quick_repetitions_are_a_flood_of_metadata_requests() {
 }
 
 #[test]
+fn one_metadata_request_after_each_error_is_no_flood() {
+    let findings = |requests_per_error| {
+        let step = |bench: &mut Bench, _| {
+            bench.fail(2, ListOffsetsRequest::default(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+            (0..requests_per_error).for_each(|_| bench.send(1, metadata("a")));
+        };
+        repeated(40, 100, step).findings()
+    };
+    assert_eq!(findings(1), []);
+    assert_eq!(findings(2), [MetadataFlood]);
+}
+
+#[test]
 fn errors_are_a_finding_if_they_last_and_are_not_part_of_the_protocol() {
     let findings = |times, pause_ms, code| {
         repeated(times, pause_ms, |bench, _| bench.fail(1, EndTxnRequest::default(), code)).findings()
