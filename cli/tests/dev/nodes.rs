@@ -25,7 +25,7 @@ fn eventually(user: &User, line: &str) {
     eventually_without(user, line, &[]);
 }
 
-/// Like [`eventually`], but no attempt may end with one of these exit codes.
+/// Like [`eventually`], but fails as soon as an attempt exits with one of these codes.
 fn eventually_without(user: &User, line: &str, codes: &[i32]) {
     let began = Instant::now();
     loop {
@@ -101,7 +101,7 @@ fn disk_of_a_voter_is_replaced_like_in_production() {
     let (code, error) = user.fails(&words("dev node replace-disk 3 --yes"));
     assert!(code == 6 && error.contains("no majority"), "{error}");
     eventually(&user, "quorum remove 2 --yes");
-    // The new directory may be late, but the lost one is never a reason to refuse.
+    // The command fails until the new directory fetches, but must never refuse because of the lost one.
     eventually_without(&user, "quorum add 2 --yes", &[6]);
     restart(&user);
     assert_eq!(observers(&user), [0; 0]);

@@ -141,8 +141,8 @@ impl Raft {
         }
     }
 
-    /// Returns the state of the quorum. Clients compute the age of each fetch from `now`, so the time of the last
-    /// event would not do.
+    /// Returns the state of the quorum. `now` must be the current time, because clients use it to compute the age of
+    /// each fetch.
     ///
     /// Fails with [`Refusal::NotLeaderOrFollower`] if this node is not the leader.
     pub fn describe(&self, now: Now) -> Result<QuorumView, Refusal> {

@@ -113,7 +113,7 @@ fn only_a_running_controller_with_the_requested_port_and_directory_is_added() {
 }
 
 #[test]
-fn age_of_a_fetch_grows_with_the_clock_between_the_fetches_of_other_replicas() {
+fn leader_reports_fetch_ages_from_the_current_time() {
     let mut bench = Bench::start_with(two_voters);
     bench.kill(3);
     bench.run_for(Duration::from_millis(10));

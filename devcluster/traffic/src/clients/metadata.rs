@@ -1,7 +1,7 @@
 //! Finding about clients that repeat Metadata requests at a high rate.
 //!
 //! Only repetitions count. A client that asks for many different topics, or many instances that start at the same time,
-//! make no mistake. Nor does a client that asks again after an error, since a leader may have moved.
+//! make no mistake. The first request after an error does not count either, because a leader may have moved.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -35,7 +35,7 @@ pub(super) struct MetadataRepetitions {
 }
 
 impl MetadataRepetitions {
-    /// Counts a request with this encoded body, of a client that has had `failed_requests` so far.
+    /// Counts a request with this encoded body. `failed_requests` is the client's total so far.
     pub(super) fn add(&mut self, body: &[u8], asked: &mut AskedMetadata, failed_requests: u64, now: Now) {
         let follows_error = std::mem::replace(&mut self.failed_requests, failed_requests) < failed_requests;
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(body);

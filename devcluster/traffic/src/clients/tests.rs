@@ -285,7 +285,7 @@ fn only_quick_repetitions_are_a_flood_of_metadata_requests() {
 }
 
 #[test]
-fn one_metadata_request_after_each_error_is_no_flood() {
+fn one_metadata_request_after_each_error_is_not_a_flood() {
     let findings = |requests_per_error| {
         let step = |bench: &mut Bench, _| {
             bench.fail(2, ListOffsetsRequest::default(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
