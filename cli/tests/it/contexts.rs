@@ -255,7 +255,7 @@ fn import_stores_secrets_in_files_on_request() {
 #[test]
 fn export_writes_properties_for_java_and_librdkafka() {
     let home = Home::new();
-    let pem = concat!(env!("CARGO_MANIFEST_DIR"), "/../client/testdata/stores/ca.pem");
+    let pem = concat!(env!("CARGO_MANIFEST_DIR"), "/../lib/client/testdata/stores/ca.pem");
     let location = format!("ssl.ca.location={pem}");
     let add = ["context", "add", "prod", "-b", "a:1", "-X", "security.protocol=SASL_SSL", "-X", &location];
     let sasl =
@@ -328,7 +328,8 @@ fn doctor_names_the_failed_step() {
     let cluster = FakeCluster::start(1);
     let home = Home::new();
     let servers = servers(&cluster);
-    let pem = concat!("ssl.ca.location=", env!("CARGO_MANIFEST_DIR"), "/../client/testdata/stores/ca.pem");
+    let pem =
+        concat!("ssl.ca.location=", env!("CARGO_MANIFEST_DIR"), "/../lib/client/testdata/stores/ca.pem");
     let short = "request.timeout.ms=200";
     home.run(&[
         "context",

@@ -61,7 +61,7 @@ fn schemas_are_up_to_date() {
         text.push(b'\n');
         (published.file(), text)
     });
-    let files = files.chain([("kr.cluster.v1.json".to_owned(), kr_manifest::SCHEMA.into())]);
+    let files = files.chain([("kr.cluster.v1.json".to_owned(), kr_ops::manifest::SCHEMA.into())]);
     check_or_update("docs/schemas", &files.collect::<Vec<_>>());
 }
 

@@ -11,7 +11,7 @@ mod conventions;
 mod diagnosis;
 mod diff;
 mod examples;
-#[path = "../../../client/tests/it/fake/mod.rs"]
+#[path = "../../../lib/client/tests/it/fake/mod.rs"]
 mod fake;
 mod files;
 mod generated;

@@ -17,7 +17,7 @@ use kr_wire::messages::broker_registration_request::Feature;
 use kr_wire::messages::{BrokerHeartbeatRequest, BrokerId, BrokerRegistrationRequest};
 use kr_wire::metadata_records::{ConfigRecord, MetadataRecord};
 
-const RECORDED: &[u8] = include_bytes!("../../../wire/tests/data/wire-4.1.2.jsonl.gz");
+const RECORDED: &[u8] = include_bytes!("../../../lib/wire/tests/data/wire-4.1.2.jsonl.gz");
 
 /// Returns all recorded requests of an API with their versions and responses.
 fn exchanges(key: i16) -> Vec<(i16, RequestKind, ResponseKind)> {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
-use kr_security::quota::ENFORCE_QUOTAS;
+use kr_kafka::quota::ENFORCE_QUOTAS;
 use kr_wire::ids::{DirectoryId, NodeId};
 use kr_wire::metadata_records::MetadataRecord;
 

@@ -120,9 +120,9 @@ impl Recorded {
     }
 }
 
-/// Reads the recorded requests in `wire/tests/data`.
+/// Reads the recorded requests in `lib/wire/tests/data`.
 pub(crate) fn recorded() -> Vec<Recorded> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../wire/tests/data/wire-4.1.2.jsonl.gz");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../lib/wire/tests/data/wire-4.1.2.jsonl.gz");
     let file = GzDecoder::new(File::open(path).expect("the recording exists"));
     let lines = BufReader::new(file).lines();
     lines.map(|line| read_recorded(&line.expect("the recording is complete"))).collect()

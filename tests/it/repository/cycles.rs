@@ -10,7 +10,7 @@ use crate::tree;
 /// Maximum number of files in a cycle, by crate. Lower it when a cycle shrinks.
 const LARGEST_CYCLES: [(&str, usize); 15] = [
     ("cli", 9),
-    ("client", 9),
+    ("lib/client", 9),
     ("devcluster/cluster", 2),
     ("devcluster/coordinator", 13),
     ("devcluster/log", 10),
@@ -18,12 +18,12 @@ const LARGEST_CYCLES: [(&str, usize); 15] = [
     ("devcluster/node", 10),
     ("devcluster/raft", 6),
     ("devcluster/server", 2),
-    ("manifest", 2),
+    ("lib/ops", 2),
     ("migrate", 25),
-    ("records", 2),
-    ("rehearsal", 1),
+    ("lib/records", 2),
+    ("migrate/rehearsal", 1),
     ("tui", 3),
-    ("wire", 1),
+    ("lib/wire", 1),
 ];
 
 /// Names of a module and its parents: `["commands", "topic", "list"]`.

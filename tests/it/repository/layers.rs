@@ -8,8 +8,8 @@ use crate::tree;
 
 /// Deterministic crates, which the simulator runs unchanged.
 const PURE: [&str; 7] = [
-    "wire",
-    "security",
+    "lib/wire",
+    "lib/kafka",
     "devcluster/log",
     "devcluster/raft",
     "devcluster/metadata",

@@ -18,7 +18,7 @@ const ALLOWED: [(&str, &str); 10] = [
     ("devcluster/cluster/src/control.rs", "messages from a supervisor"),
     ("devcluster/cluster/src/holder.rs", "/proc"),
     ("tests/", "tests"),
-    ("text/src/", "the reader itself"),
+    ("lib/text/src/", "the reader itself"),
     ("tui/benches/", "/proc, and output of a server"),
 ];
 

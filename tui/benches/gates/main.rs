@@ -8,7 +8,7 @@
 //! Times are only printed, next to their goals. Tests enforce the limits for allocations and bytes.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark prints its results")]
 
-#[path = "../../../client/tests/it/fake/mod.rs"]
+#[path = "../../../lib/client/tests/it/fake/mod.rs"]
 #[expect(dead_code, unused_imports, reason = "shared with the client's tests, which use all of it")]
 mod fake;
 #[path = "../../tests/it/large.rs"]

@@ -1,7 +1,7 @@
 //! Tests of the screen with a scripted cluster, a robot that presses keys and random input, and tests of the poller
 //! with fake brokers.
 
-#[path = "../../../client/tests/it/fake/mod.rs"]
+#[path = "../../../lib/client/tests/it/fake/mod.rs"]
 #[expect(dead_code, reason = "shared with the client's tests, which use all of it")]
 mod fake;
 mod fixture;

@@ -9,8 +9,8 @@ use kr_client::admin::{
     ScramMechanism,
 };
 use kr_client::undo::{AclEntry, ConfigsBefore, QuotaBefore, TopicBefore, UndoData};
-use kr_manifest::plan::{Change, Stage};
-use kr_manifest::{Mechanism, Object, Topic};
+use kr_ops::manifest::plan::{Change, Stage};
+use kr_ops::manifest::{Mechanism, Object, Topic};
 use kr_wire::ids::NodeId;
 
 use super::passwords::Passwords;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use kr_manifest::{FileError, Loaded, Object, Origin, Section, Source};
+use kr_ops::manifest::{FileError, Loaded, Object, Origin, Section, Source};
 
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
@@ -37,8 +37,11 @@ pub fn load(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded,
     let mut sources = Vec::new();
     for path in paths.iter().map(AsRef::<Path>::as_ref) {
         let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
-        let files =
-            if path.is_dir() { kr_manifest::files_in(path).map_err(unreadable)? } else { vec![path.into()] };
+        let files = if path.is_dir() {
+            kr_ops::manifest::files_in(path).map_err(unreadable)?
+        } else {
+            vec![path.into()]
+        };
         if files.is_empty() {
             return Err(CliError::usage(format!("{} contains no .yaml, .yml or .json file", path.display())));
         }
@@ -47,7 +50,7 @@ pub fn load(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded,
             sources.push(Source::new(if name == "-" { "standard input" } else { &*name }, text));
         }
     }
-    let loaded = kr_manifest::read(sources).map_err(|errors| report(errors, context))?;
+    let loaded = kr_ops::manifest::read(sources).map_err(|errors| report(errors, context))?;
     let users = loaded.manifest.users.iter().flatten();
     let literal = users
         .filter(|(_, user)| user.password.as_deref().is_some_and(|p| SecretReference::parse(p).is_none()));

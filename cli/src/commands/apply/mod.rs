@@ -1,6 +1,6 @@
 //! `kr apply`: makes a cluster match cluster files.
 //!
-//! [`kr_manifest`] plans the changes. Nothing is sent unless everything that the files declare could be read, every change
+//! [`kr_ops::manifest`] plans the changes. Nothing is sent unless everything that the files declare could be read, every change
 //! is possible and accepted by the cluster's validation, and the user keeps access.
 
 pub mod batch;
@@ -15,8 +15,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use kr_client::undo::UndoData;
-use kr_manifest::plan::{Change, ChangePlan, Difference, PlanOptions, Stage};
-use kr_manifest::{Loaded, Object, Section};
+use kr_ops::manifest::plan::{Change, ChangePlan, Difference, PlanOptions, Stage};
+use kr_ops::manifest::{Loaded, Object, Section};
 
 use self::files::{SectionArgs, load_sections, located};
 use self::passwords::Passwords;
@@ -118,7 +118,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     let client = context.client_to_change().await?;
     let (cluster, mut failures) = read_to_compare(&client, wanted, args.prune).await;
     let options = PlanOptions { prune: args.prune, reset_passwords: args.reset_passwords };
-    let plan = kr_manifest::plan::plan(wanted, &cluster, options);
+    let plan = kr_ops::manifest::plan::plan(wanted, &cluster, options);
     let mut problems = review::impossible(&plan);
     let mut passwords = Passwords::new();
     if failures.is_empty() {

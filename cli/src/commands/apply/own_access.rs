@@ -2,9 +2,9 @@
 
 use kr_client::admin::{AclOperation, ResourceType};
 use kr_client::options::security::Protocol;
-use kr_manifest::plan::{Caller, Change, Right, Stage, lockout};
-use kr_manifest::{Manifest, Mechanism};
-use kr_security::acl::VISIBILITY_PROBE;
+use kr_kafka::acl::VISIBILITY_PROBE;
+use kr_ops::manifest::plan::{Caller, Change, Right, Stage, lockout};
+use kr_ops::manifest::{Manifest, Mechanism};
 
 use super::passwords::Passwords;
 use crate::commands::acl::authorizer::{Authorizer, knows_subnets};

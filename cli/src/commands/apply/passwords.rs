@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
-use kr_manifest::plan::Change;
-use kr_manifest::{Loaded, Object, password_variable};
+use kr_ops::manifest::plan::Change;
+use kr_ops::manifest::{Loaded, Object, password_variable};
 
 use crate::commands::prelude::*;
 use crate::config::SecretResolver;

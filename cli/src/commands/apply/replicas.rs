@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_manifest::plan::Change;
+use kr_ops::manifest::plan::Change;
 use kr_wire::ids::PartitionId;
 
 use super::batch::nodes;

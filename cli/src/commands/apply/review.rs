@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Acl, ConfigTarget};
-use kr_manifest::plan::{Action, Change, ChangePlan, Impossible, Stage};
-use kr_manifest::{Loaded, Object};
+use kr_ops::manifest::plan::{Action, Change, ChangePlan, Impossible, Stage};
+use kr_ops::manifest::{Loaded, Object};
 
 use super::batch::{batches, config_edits};
 use super::send::failures_of;

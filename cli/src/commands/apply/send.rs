@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use kr_client::Route;
 use kr_client::undo::UndoData;
-use kr_manifest::Object;
-use kr_manifest::plan::{Change, Stage};
+use kr_ops::manifest::Object;
+use kr_ops::manifest::plan::{Change, Stage};
 
 use super::batch::{Rejected, batches};
 use super::passwords::Passwords;

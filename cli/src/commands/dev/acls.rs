@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use kr_security::acl::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, for_next_run, minimized};
+use kr_kafka::acl::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, for_next_run, minimized};
 
 use super::clusters::{WhichArgs, existing};
 use crate::commands::acl::{AclRow, principal};

@@ -10,8 +10,8 @@ use kr_client::options::Secret;
 use kr_devcluster::{
     ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name, requires_login,
 };
-use kr_manifest::plan::{Change, ChangePlan, PlanOptions, plan};
-use kr_manifest::{Loaded, Manifest, Mechanism, Object, password_variable};
+use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
+use kr_ops::manifest::{Loaded, Manifest, Mechanism, Object, password_variable};
 
 use super::clusters::{cluster_directory, existing, remote, up_error};
 use super::down::wait_until_gone;

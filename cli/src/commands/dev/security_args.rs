@@ -3,7 +3,7 @@
 use kr_devcluster::{
     CertificateDefect, SecureMode, Spec, State, is_localhost, is_open_without_acls, requires_login,
 };
-use kr_security::quota::ENFORCE_QUOTAS;
+use kr_kafka::quota::ENFORCE_QUOTAS;
 
 use crate::commands::prelude::*;
 

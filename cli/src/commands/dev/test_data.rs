@@ -8,7 +8,7 @@ use std::ffi::OsString;
 
 use clap::FromArgMatches;
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
-use kr_manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
+use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 

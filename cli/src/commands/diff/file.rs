@@ -1,7 +1,7 @@
 //! `kr diff FILE`: compares cluster files with the selected cluster. The differences are the changes of
 //! `kr apply --prune`, and those that it cannot make.
 
-use kr_manifest::plan::{Change, Difference, PlanOptions, plan};
+use kr_ops::manifest::plan::{Change, Difference, PlanOptions, plan};
 
 use super::{DiffArgs, DifferenceRow, Section};
 use crate::commands::apply::files::load_sections;
@@ -23,8 +23,8 @@ pub(super) async fn compare(
         return Err(CliError::usage("--include-internal applies only to two clusters"));
     }
     let is_selected = |name: &str| args.section.is_empty() || args.section.iter().any(|s| s.name() == name);
-    let is_read = |section: kr_manifest::Section| {
-        is_selected(section.name()) || section == kr_manifest::Section::Topics && is_selected("configs")
+    let is_read = |section: kr_ops::manifest::Section| {
+        is_selected(section.name()) || section == kr_ops::manifest::Section::Topics && is_selected("configs")
     };
     let loaded = load_sections(paths, is_read, context)?;
     let client = context.client_to_change().await?;

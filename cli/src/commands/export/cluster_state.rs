@@ -9,8 +9,8 @@ use kr_client::admin::{
     ResourceType, TopicPartition,
 };
 use kr_client::{Attempt, Error, ErrorCode, cluster_view};
-use kr_manifest::plan::ClusterState;
-use kr_manifest::{Manifest, Mechanism, Object, Section, Topic, User};
+use kr_ops::manifest::plan::ClusterState;
+use kr_ops::manifest::{Manifest, Mechanism, Object, Section, Topic, User};
 
 use crate::commands::prelude::*;
 

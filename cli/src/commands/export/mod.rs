@@ -6,8 +6,8 @@
 pub mod cluster_state;
 
 use kr_client::admin::Listing;
-use kr_manifest::config_value::is_throttle;
-use kr_manifest::{Manifest, Object, Scope, Section, Selector, write};
+use kr_ops::manifest::config_value::is_throttle;
+use kr_ops::manifest::{Manifest, Object, Scope, Section, Selector, write};
 
 use self::cluster_state::ClusterRead;
 use crate::commands::apply::files::SectionArgs;
@@ -90,7 +90,7 @@ struct Export {
 /// Runs `kr export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.schema {
-        context.io.print(kr_manifest::SCHEMA)?;
+        context.io.print(kr_ops::manifest::SCHEMA)?;
         return Ok(Exit::DONE);
     }
     let scope = args.scope();

@@ -4,7 +4,7 @@ use kr_client::admin::{
     CLIENT_KEYS, ConfigDetail, ConfigTarget, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues,
 };
 use kr_client::undo::{QuotaBefore, UndoData};
-use kr_security::quota::ENFORCE_QUOTAS;
+use kr_kafka::quota::ENFORCE_QUOTAS;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::commands::config::refuse_conflicts;

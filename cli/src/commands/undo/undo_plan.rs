@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
-use kr_manifest::config_value::is_same_value;
+use kr_ops::manifest::config_value::is_same_value;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, PartitionId};
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use kr_manifest::config_value::is_throttle;
-use kr_manifest::{Manifest, Mechanism, Scope, Topic, User, is_reserved_topic};
+use kr_kafka::acl::Acl;
+use kr_kafka::quota::QuotaEntity;
 use kr_metadata::{Image, ResourceType};
-use kr_security::acl::Acl;
-use kr_security::quota::QuotaEntity;
+use kr_ops::manifest::config_value::is_throttle;
+use kr_ops::manifest::{Manifest, Mechanism, Scope, Topic, User, is_reserved_topic};
 
 use super::source::{Exported, Source};
 use crate::error::InterchangeError;
@@ -15,7 +15,7 @@ use crate::error::InterchangeError;
 /// Writes the file and returns its path.
 pub(super) fn write(source: &Source<'_>, exported: &mut Exported) -> Result<PathBuf, InterchangeError> {
     let path = source.target.join("cluster.yaml");
-    exported.write(path.clone(), kr_manifest::write::to_yaml(&manifest(source.image()), &[]))?;
+    exported.write(path.clone(), kr_ops::manifest::write::to_yaml(&manifest(source.image()), &[]))?;
     Ok(path)
 }
 

@@ -6,10 +6,10 @@
 use std::path::Path;
 
 use kr_devcluster::NodeState;
+use kr_kafka::jaas;
 use kr_metadata::configs;
 use kr_migrate::source::properties::{Listener, Properties};
 use kr_node::{ListenerConfig, SecurityProtocol};
-use kr_security::jaas;
 
 use super::source::{Settings, Source, add_super_user, jaas_entry, mechanisms, of_listener, prefix};
 use crate::detach::machine_configs;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use kr_devcluster::{
     ADMIN, ClusterDir, Login, PlanError, SecureMode, SecurityDir, State, UpError, hand_over,
 };
+use kr_kafka::quota::ENFORCE_QUOTAS;
 use kr_metadata::{Image, ResourceType, configs};
 use kr_node::{ListenerConfig, Listeners};
-use kr_security::quota::ENFORCE_QUOTAS;
 use kr_text::shell;
 
 use crate::copy::write_file;

@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use kr_manifest::Manifest;
-use kr_manifest::write::config_value;
 use kr_node::{ListenerConfig, Roles};
+use kr_ops::manifest::Manifest;
+use kr_ops::manifest::write::config_value;
 use serde_json::{Map, Value, json};
 
 use super::cluster_file;
@@ -89,7 +89,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
             command += &format!(" -f {}", word(&path));
             exported.write(
                 path,
-                documents.iter().map(kr_manifest::write::yaml).collect::<Vec<_>>().join("---\n"),
+                documents.iter().map(kr_ops::manifest::write::yaml).collect::<Vec<_>>().join("---\n"),
             )?;
         }
     }

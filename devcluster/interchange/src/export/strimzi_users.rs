@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use kr_devcluster::SecurityDir;
-use kr_manifest::Manifest;
-use kr_security::acl::{Acl, AclOperation, PatternType, Permission, ResourceType};
+use kr_kafka::acl::{Acl, AclOperation, PatternType, Permission, ResourceType};
+use kr_ops::manifest::Manifest;
 use kr_text::count::counted;
 use serde_json::{Map, Value, json};
 

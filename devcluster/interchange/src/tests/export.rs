@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use kr_devcluster::{SecureMode, UpError};
-use kr_security::acl::{AclOperation, PatternType, Permission, ResourceType};
+use kr_kafka::acl::{AclOperation, PatternType, Permission, ResourceType};
 use kr_wire::metadata_records::AccessControlEntryRecord;
 use serde_json::{Value, json};
 
@@ -186,8 +186,8 @@ async fn strimzi_resources_have_valid_names_and_report_what_they_lack() {
         (&json!("orders-2"), &json!("Orders"))
     );
     let sources =
-        ["topics.yaml", "users.yaml"].map(|file| kr_manifest::Source::new(file, original.text(file)));
-    let manifest = kr_manifest::read(sources.into()).unwrap().manifest;
+        ["topics.yaml", "users.yaml"].map(|file| kr_ops::manifest::Source::new(file, original.text(file)));
+    let manifest = kr_ops::manifest::read(sources.into()).unwrap().manifest;
     assert_eq!(manifest.topics.unwrap().keys().collect::<Vec<_>>(), ["Orders", "orders"]);
     assert_eq!(manifest.acls.unwrap().first().unwrap().principal, "User:CN=alice");
 }

@@ -6,10 +6,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kr_kafka::acl::{Acl, AclQuestion, AclVerdict, LEARNED_FILE, PatternType, ResourceType, encode_access};
 use kr_log::Disk;
-use kr_security::acl::{
-    Acl, AclQuestion, AclVerdict, LEARNED_FILE, PatternType, ResourceType, encode_access,
-};
 use kr_text::shell;
 
 /// Maximum number of denials that are remembered. Beyond that, all are forgotten.

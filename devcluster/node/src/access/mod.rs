@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::Path;
 
-use kr_log::Disk;
-use kr_metadata::image::Image;
-use kr_security::acl::{
+use kr_kafka::acl::{
     Acl, AclIndex, AclOperation, AclQuestion, AclVerdict, CLUSTER_NAME, LEARNING_AUTHORIZER, ResourceType,
     VISIBILITY_PROBE, address_in_acls,
 };
+use kr_log::Disk;
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::topic_ref::TopicRef;

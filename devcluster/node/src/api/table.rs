@@ -3,8 +3,8 @@
 //!
 //! A row supports all versions that `kr_wire` has.
 
+use kr_kafka::acl::AclOperation::{Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
 use kr_metadata::controller::{Controller, Outcome};
-use kr_security::acl::AclOperation::{Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
 use kr_wire::api::ApiKey;
 use kr_wire::message::{RequestKind, ResponseKind};
 

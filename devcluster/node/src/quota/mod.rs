@@ -13,8 +13,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_metadata::image::Image;
-use kr_security::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_wire::time::Mono;
 
 use self::client::MeterKey;

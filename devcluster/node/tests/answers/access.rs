@@ -1,8 +1,8 @@
 //! Tests of authorization. The client is `User:ANONYMOUS`. It may do everything until a test adds ACLs, because
 //! `allow.everyone.if.no.acl.found` is set.
 
+use kr_kafka::acl::{Acl, LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, minimized};
 use kr_node::Listener;
-use kr_security::acl::{Acl, LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, minimized};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartition, FetchReplica, FetchRequest, FetchResponse, FetchTopic};
 use kr_wire::ids::{NodeId, Offset, Uuid};
@@ -54,7 +54,7 @@ fn start(properties: &[(&str, &str)]) -> Solo {
 
 /// Adds ACLs of the client in the form `permission operation type name`.
 fn add(solo: &mut Solo, acls: &[&str]) {
-    use kr_security::acl::{AclOperation, Permission, ResourceType};
+    use kr_kafka::acl::{AclOperation, Permission, ResourceType};
     let creation = |acl: &&str| {
         let words: Vec<&str> = acl.split(' ').collect();
         m::create_acls_request::AclCreation::default()

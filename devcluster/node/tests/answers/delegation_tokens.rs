@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_kafka::scram::token_hmac;
 use kr_node::{ConnId, Listener};
-use kr_security::scram::token_hmac;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::message::{self, RequestKind, ResponseKind};

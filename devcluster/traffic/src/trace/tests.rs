@@ -24,7 +24,7 @@ fn line(served: &ServedRequest) -> TraceLine {
 /// Returns every request and response in every version as Kafka's classes write them, with its API.
 fn all_messages() -> Vec<(i16, bool, DisplayValue)> {
     let mut lines = String::new();
-    let file = &include_bytes!("../../../../wire/tests/data/messages-4.4.0.txt.gz")[..];
+    let file = &include_bytes!("../../../../lib/wire/tests/data/messages-4.4.0.txt.gz")[..];
     flate2::read::GzDecoder::new(file).read_to_string(&mut lines).unwrap();
     let message = |line: &str| {
         let [kind @ ("request" | "response"), key, version, hex] = line.split(' ').collect::<Vec<_>>()[..]

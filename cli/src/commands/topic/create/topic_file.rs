@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigSource, ConfigTarget, NewTopic};
-use kr_manifest::config_value::is_throttle;
+use kr_ops::manifest::config_value::is_throttle;
 use kr_wire::ids::NodeId;
 
 use crate::commands::apply::batch::{new_topic, nodes};
@@ -44,7 +44,7 @@ pub async fn like(client: &Client, name: &str) -> Result<NewTopic, CliError> {
 
 /// Parses `1:2:3,2:3:1`: partitions are separated by commas, brokers by colons.
 pub fn parse_assignment(text: &str) -> Result<Vec<Vec<NodeId>>, CliError> {
-    kr_manifest::parse_assignment(text).map(|assignment| nodes(&assignment)).ok_or_else(|| {
+    kr_ops::manifest::parse_assignment(text).map(|assignment| nodes(&assignment)).ok_or_else(|| {
         CliError::usage(format!("--assign {text} is not a list of brokers"))
             .hint("for example, 1:2:3,2:3:1 puts one partition on brokers 1, 2, 3 and the next on 2, 3, 1")
     })

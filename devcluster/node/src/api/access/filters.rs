@@ -1,7 +1,7 @@
 //! Filters that remove what the sender may not see from responses.
 
-use kr_security::acl::AclOperation::{Describe, DescribeConfigs};
-use kr_security::acl::ResourceType::{Group, Topic, TransactionalId};
+use kr_kafka::acl::AclOperation::{Describe, DescribeConfigs};
+use kr_kafka::acl::ResourceType::{Group, Topic, TransactionalId};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::{

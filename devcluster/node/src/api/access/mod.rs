@@ -7,8 +7,8 @@ pub(super) mod filters;
 pub(super) mod special;
 
 use kr_coordinator::{GroupRequest, GroupResponse, join_offset_fetch, split_offset_fetch};
+use kr_kafka::acl::{AclOperation, ResourceType};
 use kr_metadata::image::Image;
-use kr_security::acl::{AclOperation, ResourceType};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::{BrokerId, FindCoordinatorResponse};

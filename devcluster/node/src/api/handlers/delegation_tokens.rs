@@ -8,11 +8,11 @@
 //! kips: 48, 373, 900
 //! left out: nothing
 
+use kr_kafka::acl::AclOperation::{CreateTokens, Describe, DescribeTokens};
+use kr_kafka::acl::ResourceType;
+use kr_kafka::scram::token_hmac;
 use kr_metadata::controller::{Controller, Outcome};
 use kr_metadata::features::gate;
-use kr_security::acl::AclOperation::{CreateTokens, Describe, DescribeTokens};
-use kr_security::acl::ResourceType;
-use kr_security::scram::token_hmac;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_delegation_token_response::{

@@ -7,8 +7,8 @@
 //! kips: 13, 73, 74, 98, 101, 219, 227, 320, 392, 516, 595, 903, 951
 //! left out: nothing
 
+use kr_kafka::acl::AclOperation;
 use kr_log::Piece;
-use kr_security::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartition, FetchRequest, FetchResponse};
 use kr_wire::topic_ref::TopicRef;

@@ -5,7 +5,7 @@
 //! kips: 595, 630, 1166
 //! left out: nothing
 
-use kr_security::acl::AclOperation;
+use kr_kafka::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchRequest;
 

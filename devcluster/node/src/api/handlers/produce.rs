@@ -9,8 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::Producer;
+use kr_kafka::acl::AclOperation;
 use kr_metadata::image::Image;
-use kr_security::acl::AclOperation;
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::produce::ProduceRequest;

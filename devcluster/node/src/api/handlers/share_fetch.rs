@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{AcquireMode, AcquireRequest};
+use kr_kafka::acl::AclOperation;
 use kr_metadata::features::SHARE_VERSION;
-use kr_security::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};

@@ -1,7 +1,7 @@
 //! Passes the parts of a request to the group coordinators, and answers it when all of them have responded.
 
 use kr_coordinator::{Caller, GroupRequest, GroupResponse, HiddenTopics, MISSING_INTERNAL_TOPICS};
-use kr_security::acl::ResourceType;
+use kr_kafka::acl::ResourceType;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::ListGroupsRequest;

@@ -7,7 +7,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use kr_security::scram::is_same_secret;
+use kr_kafka::scram::is_same_secret;
 use kr_wire::frame::{Frame, LENGTH_BYTES};
 
 /// First bytes of a link that logs in: the length of the frame, then a negative API key and a version.

@@ -4,7 +4,7 @@
 //! [AUTHORIZATION ID] NUL USER NUL PASSWORD
 //! ```
 
-use kr_security::scram::is_same_secret;
+use kr_kafka::scram::is_same_secret;
 
 use super::failures::quoted;
 use super::sasl::{Identity, LoginInputs, Rejection, Step, check_authorization_id};

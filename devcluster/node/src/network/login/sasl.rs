@@ -1,9 +1,9 @@
 //! Exchange of SASL messages, independent of how they are framed. Each mechanism is a function from a message of the
 //! client to a [`Step`] or a [`Rejection`].
 
+use kr_kafka::scram::Hash;
 use kr_log::Disk;
 use kr_metadata::image::Image;
-use kr_security::scram::Hash;
 
 use crate::config::login::{Mechanism, SaslSettings};
 use crate::network::principal::Principal;

@@ -10,7 +10,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kr_security::scram::{Hash, token_hmac};
+use kr_kafka::scram::{Hash, token_hmac};
 use kr_wire::metadata_records::{MetadataRecord, UserScramCredentialRecord};
 
 use super::failures::quoted;

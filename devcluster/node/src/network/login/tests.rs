@@ -4,10 +4,10 @@ use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use kr_kafka::scram::{Hash, MIN_ITERATIONS, token_hmac};
 use kr_log::Disk;
 use kr_log::testing::MemDisk;
 use kr_metadata::image::Image;
-use kr_security::scram::{Hash, MIN_ITERATIONS, token_hmac};
 use kr_wire::metadata_records::DelegationTokenRecord;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};

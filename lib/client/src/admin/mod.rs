@@ -1,0 +1,166 @@
+//! Administration of a cluster, with one file per kind of object. Each method sends one request or makes one change,
+//! and has typed arguments and results. Errors of individual items are part of the result.
+
+mod acls;
+mod alter_configs;
+mod authorized;
+mod catch_up;
+mod client_metrics;
+mod cluster;
+mod configs;
+mod epoch_history;
+mod feature_table;
+mod features;
+mod groups;
+mod hanging;
+mod leaders;
+mod log_dirs;
+mod metadata;
+mod metadata_copy;
+mod metadata_follow;
+mod metadata_log;
+mod nodes;
+mod offsets;
+mod partitions;
+mod producers;
+mod quorum;
+mod quotas;
+mod reassignments;
+mod record_times;
+mod registrations;
+mod replica_log;
+mod tokens;
+mod topic_partitions;
+mod topics;
+mod transactions;
+mod users;
+mod visibility;
+mod voters;
+
+pub use acls::{AclFilter, AclResults, PatternFilter};
+pub use alter_configs::{AlteredConfigs, ConfigEdit, ConfigOp, list_items};
+pub use authorized::AuthorizedOperations;
+pub use cluster::{ClusterInfo, ClusterNode};
+pub use configs::{ConfigDetail, ConfigEntry, ConfigResult, ConfigSource, ConfigSynonym, ConfigTarget};
+pub use epoch_history::{EpochEnd, EpochHistory, EpochStep, EpochWalk};
+pub use feature_table::{
+    METADATA_LEVELS, METADATA_VERSION, MetadataLevel, RELEASES, changes_metadata, dependencies,
+    is_known as is_known_feature, level_of_release, mapping, metadata_level,
+};
+pub use features::UpgradeType;
+pub use groups::{
+    CommittedOffset, ConsumedPartitions, GroupDescription, GroupListing, GroupMember, GroupType, LogRange,
+    MemberName, NewOffset, Offsets, Position, Positions, RemovedMember, StreamsMemberTasks, Subscription,
+    Subtopology, TaskId, Tasks, TopicPartition, Topology, TotalLag,
+};
+pub use hanging::{HangReason, OpenTransaction, OpenTransactions, TransactionVerdict};
+pub use kr_kafka::acl::{
+    Acl, AclIndex, AclOperation, AclQuestion, AclVerdict, CLUSTER_NAME, LEARNING_AUTHORIZER, PatternType,
+    Permission, ResourceType, address_in_acls, preceding_check,
+};
+pub use kr_kafka::quota::{
+    CLIENT_KEYS, EffectiveQuota, IP_KEY, QuotaEntity, QuotaSubject, QuotaValues, effective,
+};
+pub use log_dirs::{LogDir, LogDirReplica, LogDirs};
+pub use metadata::MetadataBytes;
+pub use metadata_copy::{MetadataCopy, MetadataLeader};
+pub use metadata_follow::{FollowResult, LogBatch, MetadataFollower};
+pub use metadata_log::{MetadataLogRequest, MetadataLogResponse, SnapshotPart};
+pub(crate) use nodes::CONTROLLERS;
+pub use nodes::{Node, Nodes, QuorumRole};
+pub(crate) use offsets::RetryLimit;
+pub use offsets::{FoundOffset, OffsetSpec};
+pub use partitions::{Election, PartitionResult};
+pub use producers::ActiveProducer;
+pub use quorum::{QuorumNode, QuorumReplica, QuorumStatus};
+pub use quotas::QuotaEdits;
+pub use reassignments::Reassignment;
+pub use record_times::{RecordTime, RecordTimes};
+pub use replica_log::{ReplicaLogPart, ReplicaLogRequest};
+pub use tokens::{DelegationToken, Principal};
+pub use topic_partitions::EligibleReplicas;
+pub use topics::{CreatedTopic, NewPartitions, NewTopic, TopicResult};
+pub use transactions::{
+    ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing, is_open_transaction,
+};
+pub use users::{CredentialChange, ScramCredential, ScramMechanism, UserResults};
+pub(crate) use visibility::Visibility;
+pub use visibility::{Hidden, Listing};
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::PartitionId;
+use kr_wire::message::StrBytes;
+use kr_wire::messages::TopicName;
+use tokio::task::JoinSet;
+
+use crate::attempt::Attempt;
+use crate::error::Error;
+use crate::options::Address;
+use crate::retry::{self, RetryDecision};
+
+/// Converts the error code of an item to a result.
+fn check_code(what: impl Into<Attempt>, code: i16, message: Option<&StrBytes>) -> Result<(), Error> {
+    ErrorCode(code).ok().map_err(|code| Error::broker(what, code, message.map(|text| text.as_str())))
+}
+
+/// Converts a text for a request.
+pub(crate) fn wire_text(text: &str) -> StrBytes {
+    StrBytes::from_string(text.to_owned())
+}
+
+/// Creates the topics of a request from their partitions, in ascending order.
+pub(crate) fn topics_of<'a, P, T>(
+    partitions: impl IntoIterator<Item = (&'a TopicPartition, P)>,
+    topic: impl Fn(TopicName, Vec<P>) -> T,
+) -> Vec<T> {
+    let mut topics: BTreeMap<&str, Vec<P>> = BTreeMap::new();
+    for (topic_partition, partition) in partitions {
+        topics.entry(&topic_partition.topic).or_default().push(partition);
+    }
+    topics.into_iter().map(|(name, partitions)| topic(TopicName(wire_text(name)), partitions)).collect()
+}
+
+/// Returns the partitions of a response that lists them by topic.
+fn by_partition<T, P>(
+    topics: Vec<T>,
+    split: fn(T) -> (TopicName, Vec<P>),
+    index: fn(&P) -> i32,
+) -> impl Iterator<Item = (TopicPartition, P)> {
+    topics.into_iter().flat_map(move |topic| {
+        let (name, partitions) = split(topic);
+        let name: Arc<str> = name.as_str().into();
+        let partition = move |p: &P| TopicPartition::new(Arc::clone(&name), PartitionId(index(p)));
+        partitions.into_iter().map(move |p| (partition(&p), p))
+    })
+}
+
+/// Waits for concurrent requests. Returns their results in the order in which they arrive.
+async fn all_results<T: 'static>(mut requests: JoinSet<T>) -> Vec<T> {
+    let mut results = Vec::new();
+    while let Some(result) = requests.join_next().await {
+        results.extend(result.ok());
+    }
+    results
+}
+
+/// Returns the error for an item that is missing in a response.
+fn missing_in_response(what: String) -> Error {
+    Error::Records { what, reason: "the response does not contain it".to_owned() }
+}
+
+/// Returns the error for a response without data.
+fn empty(address: &Address, api: &'static str) -> Error {
+    Error::InvalidResponse { address: address.to_string(), api, reason: "the response is empty".to_owned() }
+}
+
+/// Fails if one of these error codes is temporary, so that the whole call is retried.
+fn fail_if_temporary(what: &str, codes: impl Iterator<Item = i16>) -> Result<(), Error> {
+    let moment = |code: &ErrorCode| matches!(retry::after_code(*code, 0), RetryDecision::Again(_));
+    match codes.map(ErrorCode).find(moment) {
+        Some(code) => Err(Error::broker(what, code, None)),
+        None => Ok(()),
+    }
+}

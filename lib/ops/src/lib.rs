@@ -1,0 +1,5 @@
+//! Operations on a Kafka cluster, without arguments or tables.
+//!
+//! Functions return plans, findings and results as values. The commands parse arguments, call this crate and print.
+
+pub mod manifest;

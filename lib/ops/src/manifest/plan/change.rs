@@ -1,0 +1,205 @@
+//! A single change of a cluster, its place in the order of changes, and its description.
+
+use std::fmt;
+
+use kr_kafka::acl::{Acl, Permission};
+use kr_kafka::quota::QuotaEntity;
+use kr_text::named_enum;
+
+use crate::manifest::model::{Mechanism, Object, Topic};
+
+/// Change of one value or object.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Change {
+    /// Creates a credential, or replaces one that has `before` iterations.
+    SetCredential { user: String, mechanism: Mechanism, before: Option<i32>, iterations: i32 },
+    /// Adds an ACL.
+    AddAcl(Acl),
+    /// Creates a topic with its configs.
+    CreateTopic { name: String, topic: Topic },
+    /// Sets a config of a topic, or resets it to its default.
+    SetConfig { topic: String, key: String, before: Option<String>, after: Option<String> },
+    /// Sets or removes a quota.
+    SetQuota { entity: QuotaEntity, key: String, before: Option<f64>, after: Option<f64> },
+    /// Changes the number of partitions. `assignment` has the brokers of the new ones, or is empty.
+    SetPartitions { topic: String, before: i32, after: i32, assignment: Vec<Vec<i32>> },
+    /// Moves replicas until they have the assignment of `after`, or else its replication factor.
+    SetReplicas { topic: String, before: Topic, after: Topic },
+    /// Deletes a topic with its records.
+    DeleteTopic { name: String, topic: Topic },
+    /// Removes an ACL.
+    RemoveAcl(Acl),
+    /// Deletes a credential.
+    DeleteCredential { user: String, mechanism: Mechanism, iterations: i32 },
+}
+
+/// Changes that are sent together, in the order in which they are sent: first what adds access, last what removes it.
+/// Changes that cannot be undone come as late as possible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// New credentials.
+    CreateCredentials,
+    /// New ACLs.
+    AddAcls,
+    /// New topics.
+    CreateTopics,
+    /// Configs of existing topics.
+    Configs,
+    /// Quotas.
+    Quotas,
+    /// More partitions.
+    Partitions,
+    /// Reassignments.
+    Replicas,
+    /// Deleted topics. They precede the ACLs, which may contain the right to delete them.
+    DeleteTopics,
+    /// Removed ACLs.
+    RemoveAcls,
+    /// New passwords for existing credentials.
+    ReplaceCredentials,
+    /// Deleted credentials.
+    DeleteCredentials,
+}
+
+named_enum! {
+    /// Effect of a change on its object.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Action {
+        /// The object is new.
+        Create = "create",
+        /// A value of the object changes.
+        Update = "update",
+        /// The object is deleted.
+        Delete = "delete",
+    }
+
+    /// Returns the verb.
+    pub fn name;
+}
+
+/// Description of a change for tables and documents.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// Effect on the object.
+    pub action: Action,
+    /// Name of the value that changes; `None` for a whole topic or an ACL.
+    pub key: Option<String>,
+    /// Value in the cluster; `None` if it has none.
+    pub before: Option<String>,
+    /// Value in the file; `None` if it has none.
+    pub after: Option<String>,
+}
+
+impl Change {
+    /// Returns the object that changes.
+    pub fn object(&self) -> Object {
+        match self {
+            Self::SetCredential { user, .. } | Self::DeleteCredential { user, .. } => {
+                Object::User(user.clone())
+            }
+            Self::AddAcl(acl) | Self::RemoveAcl(acl) => Object::Acl(acl.clone()),
+            Self::SetQuota { entity, .. } => Object::Quota(entity.clone()),
+            Self::CreateTopic { name: topic, .. }
+            | Self::DeleteTopic { name: topic, .. }
+            | Self::SetConfig { topic, .. }
+            | Self::SetPartitions { topic, .. }
+            | Self::SetReplicas { topic, .. } => Object::Topic(topic.clone()),
+        }
+    }
+
+    /// Returns the stage in which the change is sent.
+    pub fn stage(&self) -> Stage {
+        match self {
+            Self::SetCredential { before: None, .. } => Stage::CreateCredentials,
+            Self::AddAcl(_) => Stage::AddAcls,
+            Self::CreateTopic { .. } => Stage::CreateTopics,
+            Self::SetConfig { .. } => Stage::Configs,
+            Self::SetQuota { .. } => Stage::Quotas,
+            Self::SetPartitions { .. } => Stage::Partitions,
+            Self::SetReplicas { .. } => Stage::Replicas,
+            Self::DeleteTopic { .. } => Stage::DeleteTopics,
+            Self::RemoveAcl(_) => Stage::RemoveAcls,
+            Self::SetCredential { .. } => Stage::ReplaceCredentials,
+            Self::DeleteCredential { .. } => Stage::DeleteCredentials,
+        }
+    }
+
+    /// Returns the position in the order of changes. An ACL that denies is added before those that allow, and removed
+    /// after them. So no step permits an access that both the old and the new ACLs deny.
+    pub(super) fn rank(&self) -> (Stage, bool) {
+        let is_late = match self {
+            Self::AddAcl(acl) => acl.permission == Permission::Allow,
+            Self::RemoveAcl(acl) => acl.permission == Permission::Deny,
+            _ => false,
+        };
+        (self.stage(), is_late)
+    }
+
+    /// Describes the change.
+    pub fn difference(&self) -> Difference {
+        let iterations = |count: &i32| format!("{count} iterations");
+        let number = |value: &Option<f64>| value.map(|value| value.to_string());
+        let (key, before, after) = match self {
+            Self::SetCredential { mechanism, before, iterations: after, .. } => {
+                let note = if before.is_some() { ", new password" } else { "" };
+                (Some(mechanism.name()), before.as_ref().map(iterations), Some(iterations(after) + note))
+            }
+            Self::DeleteCredential { mechanism, iterations: before, .. } => {
+                (Some(mechanism.name()), Some(iterations(before)), None)
+            }
+            Self::AddAcl(_) => (None, None, Some("yes".to_owned())),
+            Self::RemoveAcl(_) => (None, Some("yes".to_owned()), None),
+            Self::CreateTopic { topic, .. } => (None, None, Some(summary(topic))),
+            Self::DeleteTopic { topic, .. } => (None, Some(summary(topic)), None),
+            Self::SetConfig { key, before, after, .. } => (Some(key.as_str()), before.clone(), after.clone()),
+            Self::SetQuota { key, before, after, .. } => (Some(key.as_str()), number(before), number(after)),
+            Self::SetPartitions { before, after, .. } => {
+                (Some("partitions"), Some(before.to_string()), Some(after.to_string()))
+            }
+            Self::SetReplicas { before, after, .. } if after.assignment.is_empty() => {
+                let count =
+                    |topic: &Topic| topic.replication_factor.map_or("mixed".to_owned(), |n| n.to_string());
+                (Some("replication-factor"), Some(count(before)), Some(count(after)))
+            }
+            Self::SetReplicas { before, after, .. } => {
+                (Some("assign"), Some(brokers(before)), Some(brokers(after)))
+            }
+        };
+        let action = match (&before, &after) {
+            _ if matches!(self, Self::SetConfig { .. }) => Action::Update,
+            (None, _) => Action::Create,
+            (_, None) => Action::Delete,
+            _ => Action::Update,
+        };
+        Difference { action, key: key.map(str::to_owned), before, after }
+    }
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Difference { action, key, before, after } = self.difference();
+        write!(f, "{} {}", action.name(), self.object())?;
+        match (key, self) {
+            (Some(key), _) => {
+                let (before, after) = (before.as_deref(), after.as_deref());
+                write!(f, ": {key}: {} -> {}", before.unwrap_or("not set"), after.unwrap_or("not set"))
+            }
+            (None, Self::CreateTopic { topic, .. }) => write!(f, ": {}", summary(topic)),
+            (None, _) => Ok(()),
+        }
+    }
+}
+
+fn summary(topic: &Topic) -> String {
+    let partitions = topic.partitions.map(|count| format!("partitions={count}"));
+    let replicas = topic.replication_factor.map(|count| format!("replication-factor={count}"));
+    let configs = topic.configs.iter().flatten().map(|(key, value)| format!("{key}={value}"));
+    let facts: Vec<String> = partitions.into_iter().chain(replicas).chain(configs).collect();
+    if facts.is_empty() { "defaults".to_owned() } else { facts.join(" ") }
+}
+
+/// Formats an assignment as `1:2,2:3`.
+fn brokers(topic: &Topic) -> String {
+    let partition = |brokers: &Vec<i32>| brokers.iter().map(i32::to_string).collect::<Vec<_>>().join(":");
+    topic.assignment.iter().map(partition).collect::<Vec<_>>().join(",")
+}

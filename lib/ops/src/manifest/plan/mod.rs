@@ -1,0 +1,243 @@
+//! Computes the changes that make a cluster match a manifest. There is no stored state: the same cluster and files give
+//! the same plan, so the plan after an interruption is the rest of the previous one.
+//!
+//! Declared objects are created and updated. Others are deleted only on request, and only inside the scope. A part of
+//! the cluster that is unknown is left alone.
+
+mod change;
+mod lockout;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_kafka::acl::Acl;
+use kr_kafka::quota::{QuotaEntity, QuotaValues};
+
+pub use self::change::{Action, Change, Difference, Stage};
+pub use self::lockout::{Caller, Lockout, Right, lockout};
+use crate::manifest::config_value::{is_same_value, is_throttle};
+use crate::manifest::model::{Manifest, Object, Topic, User};
+use crate::manifest::scope::Scope;
+
+/// Kafka's default number of iterations for a SCRAM credential.
+const DEFAULT_ITERATIONS: i32 = 4096;
+
+/// Known state of a cluster.
+#[derive(Clone, Debug, Default)]
+pub struct ClusterState {
+    /// Objects that were read. Topics have their assignments.
+    pub content: Manifest,
+    /// Declared topics that the user may not describe, so that it is unknown whether they exist.
+    pub hidden_topics: BTreeSet<String>,
+}
+
+/// Changes that are made only on request.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PlanOptions {
+    /// True to delete the objects in the scope that are not declared.
+    pub prune: bool,
+    /// True to set the passwords of existing users. They cannot be compared.
+    pub reset_passwords: bool,
+}
+
+/// Differences between a cluster and a manifest.
+#[derive(Debug, Default)]
+pub struct ChangePlan {
+    /// Changes to make, in this order.
+    pub changes: Vec<Change>,
+    /// Deletions that were not requested.
+    pub unpruned: Vec<Change>,
+    /// Changes that cannot be made.
+    pub impossible: Vec<Impossible>,
+    /// Number of users whose password is declared, but neither known nor set.
+    pub uncompared_passwords: usize,
+}
+
+/// Change that cannot be made.
+#[derive(Debug)]
+pub struct Impossible {
+    /// Change that the manifest asks for.
+    pub change: Change,
+    /// Cause, as a clause.
+    pub reason: String,
+    /// Advice for the user.
+    pub hint: &'static str,
+}
+
+/// Returns the plan. Sections that only one side has are skipped.
+pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> ChangePlan {
+    let mut planner = Planner { plan: ChangePlan::default(), scope: &wanted.scope, options };
+    let actual = &cluster.content;
+    if let (Some(wanted), Some(actual)) = (&wanted.topics, &actual.topics) {
+        planner.topics(wanted, actual, &cluster.hidden_topics);
+    }
+    if let (Some(wanted), Some(actual)) = (&wanted.acls, &actual.acls) {
+        planner.acls(wanted, actual);
+    }
+    if let (Some(wanted), Some(actual)) = (&wanted.quotas, &actual.quotas) {
+        planner.quotas(wanted, actual);
+    }
+    if let (Some(wanted), Some(actual)) = (&wanted.users, &actual.users) {
+        planner.users(wanted, actual);
+    }
+    planner.plan.changes.sort_by_key(Change::rank);
+    planner.plan
+}
+
+struct Planner<'a> {
+    plan: ChangePlan,
+    scope: &'a Scope,
+    options: PlanOptions,
+}
+
+impl Planner<'_> {
+    fn refuse(&mut self, change: Change, reason: impl Into<String>, hint: &'static str) {
+        self.plan.impossible.push(Impossible { change, reason: reason.into(), hint });
+    }
+
+    /// Adds a deletion if its object is in the scope.
+    fn prune(&mut self, change: Change) {
+        match &change {
+            _ if !self.scope.may_prune(&change.object()) => {}
+            _ if !self.options.prune => self.plan.unpruned.push(change),
+            Change::DeleteTopic { topic: Topic { configs: None, .. }, .. } => {
+                self.refuse(change, "its configs are unknown", "exclude it under scope.except");
+            }
+            _ => self.plan.changes.push(change),
+        }
+    }
+
+    fn topics(
+        &mut self,
+        wanted: &BTreeMap<String, Topic>,
+        actual: &BTreeMap<String, Topic>,
+        hidden: &BTreeSet<String>,
+    ) {
+        let mut in_metrics: BTreeMap<String, &String> =
+            actual.keys().map(|name| (name.replace('.', "_"), name)).collect();
+        for (name, topic) in wanted.iter().filter(|(name, _)| !hidden.contains(*name)) {
+            if let Some(existing) = actual.get(name) {
+                self.replicas(name, topic, existing);
+                self.configs(name, topic, existing);
+                continue;
+            }
+            let change = Change::CreateTopic { name: name.clone(), topic: topic.clone() };
+            match in_metrics.insert(name.replace('.', "_"), name) {
+                Some(other) => {
+                    let reason = format!("Kafka does not allow it beside \"{other}\"");
+                    self.refuse(change, reason, "topic names must differ in more than '.' and '_'");
+                }
+                None => self.plan.changes.push(change),
+            }
+        }
+        for (name, topic) in actual.iter().filter(|(name, _)| !wanted.contains_key(*name)) {
+            self.prune(Change::DeleteTopic { name: name.clone(), topic: topic.clone() });
+        }
+    }
+
+    fn replicas(&mut self, name: &str, wanted: &Topic, actual: &Topic) {
+        if let (Some(after), Some(before)) = (wanted.partitions, actual.partitions)
+            && after != before
+        {
+            let assignment = wanted.assignment.iter().skip(actual.assignment.len()).cloned().collect();
+            let change = Change::SetPartitions { topic: name.to_owned(), before, after, assignment };
+            if after < before {
+                self.refuse(
+                    change,
+                    "Kafka cannot remove partitions",
+                    "correct the file, or copy the records to a new topic",
+                );
+            } else {
+                self.plan.changes.push(change);
+            }
+        }
+        let differs = if wanted.assignment.is_empty() {
+            wanted.replication_factor.is_some() && wanted.replication_factor != actual.replication_factor
+        } else {
+            wanted.assignment.iter().zip(&actual.assignment).any(|(wanted, actual)| wanted != actual)
+        };
+        if differs {
+            let (before, after) = (actual.clone(), wanted.clone());
+            self.plan.changes.push(Change::SetReplicas { topic: name.to_owned(), before, after });
+        }
+    }
+
+    fn configs(&mut self, name: &str, wanted: &Topic, actual: &Topic) {
+        let (Some(wanted), Some(actual)) = (&wanted.configs, &actual.configs) else { return };
+        // A throttle belongs to a reassignment that may still run.
+        let keys: BTreeSet<&String> =
+            wanted.keys().chain(actual.keys().filter(|key| !is_throttle(key))).collect();
+        for key in keys {
+            let (before, after) = (actual.get(key).cloned(), wanted.get(key).cloned());
+            if !matches!((&before, &after), (Some(before), Some(after)) if is_same_value(before, after)) {
+                self.plan.changes.push(Change::SetConfig {
+                    topic: name.to_owned(),
+                    key: key.clone(),
+                    before,
+                    after,
+                });
+            }
+        }
+    }
+
+    fn acls(&mut self, wanted: &BTreeSet<Acl>, actual: &BTreeSet<Acl>) {
+        self.plan.changes.extend(wanted.difference(actual).cloned().map(Change::AddAcl));
+        actual.difference(wanted).for_each(|acl| self.prune(Change::RemoveAcl(acl.clone())));
+    }
+
+    fn quotas(
+        &mut self,
+        wanted: &BTreeMap<QuotaEntity, QuotaValues>,
+        actual: &BTreeMap<QuotaEntity, QuotaValues>,
+    ) {
+        for entity in wanted.keys().chain(actual.keys()).collect::<BTreeSet<_>>() {
+            let (wanted, actual) = (wanted.get(entity), actual.get(entity));
+            for key in wanted.into_iter().chain(actual).flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
+                let value = |values: Option<&QuotaValues>| values?.get(key).copied();
+                let (before, after) = (value(actual), value(wanted));
+                let change = Change::SetQuota { entity: entity.clone(), key: key.clone(), before, after };
+                if wanted.is_none() {
+                    self.prune(change);
+                } else if before != after {
+                    self.plan.changes.push(change);
+                }
+            }
+        }
+    }
+
+    fn users(&mut self, wanted: &BTreeMap<String, User>, actual: &BTreeMap<String, User>) {
+        for (name, user) in wanted {
+            let planned = self.plan.changes.len();
+            for (mechanism, count) in user.credentials.iter().map(|(mechanism, count)| (*mechanism, *count)) {
+                let before = actual.get(name).and_then(|user| *user.credentials.get(&mechanism)?);
+                let iterations = count.or(before).unwrap_or(DEFAULT_ITERATIONS);
+                if before != Some(iterations) || self.options.reset_passwords {
+                    self.plan.changes.push(Change::SetCredential {
+                        user: name.clone(),
+                        mechanism,
+                        before,
+                        iterations,
+                    });
+                }
+            }
+            self.plan.uncompared_passwords +=
+                usize::from(user.password.is_some() && self.plan.changes.len() == planned);
+        }
+        for (name, user) in actual {
+            for (mechanism, count) in &user.credentials {
+                if !wanted.get(name).is_some_and(|user| user.credentials.contains_key(mechanism)) {
+                    let (mechanism, iterations) = (*mechanism, count.unwrap_or(DEFAULT_ITERATIONS));
+                    self.prune(Change::DeleteCredential { user: name.clone(), mechanism, iterations });
+                }
+            }
+        }
+    }
+}
+
+impl ChangePlan {
+    /// Returns the objects that change, each once.
+    pub fn objects(&self) -> BTreeSet<Object> {
+        self.changes.iter().map(Change::object).collect()
+    }
+}

@@ -1,0 +1,128 @@
+//! Scope of a cluster file: the objects that belong to it, even if it does not list them. Only these are ever pruned.
+
+use std::collections::BTreeMap;
+
+use kr_kafka::acl::PatternType;
+
+use crate::manifest::model::{ENTITY_KEYS, Object, RESOURCE_KEYS, Section, is_reserved_topic};
+
+/// Objects that belong to a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scope {
+    /// Selectors of each section. A section without an entry has no scope.
+    pub included: BTreeMap<Section, Vec<Selector>>,
+    /// Selectors of objects that are left alone although they are included.
+    pub excepted: BTreeMap<Section, Vec<Selector>>,
+}
+
+/// Patterns by field, all of which an object must match. `*` in a pattern stands for any text.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Selector(pub BTreeMap<&'static str, String>);
+
+impl Scope {
+    /// Returns the scope of all objects.
+    pub fn all() -> Self {
+        let included = Section::ALL.map(|section| (section, vec![Selector::default()]));
+        Self { included: included.into(), excepted: BTreeMap::new() }
+    }
+
+    /// Returns true if the object is included and not excepted.
+    pub fn contains(&self, object: &Object) -> bool {
+        let any = |selectors: &BTreeMap<Section, Vec<Selector>>| {
+            selectors.get(&object.section()).into_iter().flatten().any(|selector| selector.matches(object))
+        };
+        any(&self.included) && !any(&self.excepted)
+    }
+
+    /// Returns true if the object may be deleted. Without `_schemas`, no record with a schema could be read any more.
+    pub fn may_prune(&self, object: &Object) -> bool {
+        !matches!(object, Object::Topic(name) if is_reserved_topic(name) || name == "_schemas")
+            && self.contains(object)
+    }
+
+    /// Adds the scope of another file. The exceptions of each apply to both.
+    pub(crate) fn extend(&mut self, other: Self) {
+        for (own, other) in [(&mut self.included, other.included), (&mut self.excepted, other.excepted)] {
+            other.into_iter().for_each(|(section, more)| own.entry(section).or_default().extend(more));
+        }
+    }
+}
+
+impl Selector {
+    /// Returns the fields that select objects of a section. A pattern without a field applies to the first.
+    pub(crate) fn fields(section: Section) -> Vec<&'static str> {
+        match section {
+            Section::Topics | Section::Users => vec!["name"],
+            Section::Acls => std::iter::once("principal").chain(RESOURCE_KEYS.map(|(key, _)| key)).collect(),
+            Section::Quotas => ENTITY_KEYS.map(|(key, ..)| key).to_vec(),
+        }
+    }
+
+    /// Creates the selector of a pattern without a field: a name, a principal, or the user of a quota. `*` alone selects
+    /// the whole section.
+    pub fn of(section: Section, pattern: &str) -> Self {
+        if pattern == "*" { Self::default() } else { Self::default().with(Self::fields(section)[0], pattern) }
+    }
+
+    /// Adds a pattern for a field.
+    #[must_use]
+    pub fn with(mut self, field: &'static str, pattern: &str) -> Self {
+        let lacks_type = field == "principal" && pattern != "*" && !pattern.contains(':');
+        self.0.insert(field, if lacks_type { format!("User:{pattern}") } else { pattern.to_owned() });
+        self
+    }
+
+    fn matches(&self, object: &Object) -> bool {
+        self.0.iter().all(|(field, pattern)| {
+            value_of(object, field).is_some_and(|v| kr_text::wildcard::matches(pattern, &v))
+        })
+    }
+}
+
+/// Returns a field of an object. The name of a prefixed ACL ends with `*`, so that only a pattern that covers all its
+/// resources matches. The name of a default entity is empty.
+fn value_of(object: &Object, field: &str) -> Option<String> {
+    match object {
+        Object::Topic(name) | Object::User(name) => Some(name.clone()),
+        Object::Acl(acl) if field == "principal" => Some(acl.principal.clone()),
+        Object::Acl(acl) => {
+            let rest = if acl.pattern == PatternType::Prefixed { "*" } else { "" };
+            let is_of_type =
+                RESOURCE_KEYS.iter().any(|(key, kind)| *key == field && *kind == acl.resource_type);
+            is_of_type.then(|| format!("{}{rest}", acl.resource_name))
+        }
+        Object::Quota(entity) => {
+            let (.., kind) = ENTITY_KEYS.iter().find(|(key, ..)| *key == field)?;
+            Some(entity.0.get(*kind)?.clone().unwrap_or_default())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_kafka::acl::{Acl, AclOperation, Permission, ResourceType};
+
+    use super::*;
+
+    #[test]
+    fn prefixed_acl_is_selected_only_if_all_its_resources_are() {
+        let acl = Object::Acl(Acl {
+            resource_type: ResourceType::Topic,
+            resource_name: "orders".to_owned(),
+            pattern: PatternType::Prefixed,
+            principal: "User:a".to_owned(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission: Permission::Allow,
+        });
+        let selects = |field, pattern| Selector::default().with(field, pattern).matches(&acl);
+        assert!(selects("topic", "orders*") && selects("topic", "ord*") && selects("principal", "a"));
+        assert!(!selects("topic", "orders") && !selects("topic", "orders.*") && !selects("group", "*"));
+    }
+
+    #[test]
+    fn reserved_topics_are_never_pruned() {
+        assert!(!Scope::all().may_prune(&Object::Topic("__remote_log_metadata".to_owned())));
+        assert!(!Scope::all().may_prune(&Object::Topic("_schemas".to_owned())));
+    }
+}

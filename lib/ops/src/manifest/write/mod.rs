@@ -1,0 +1,141 @@
+//! Writes a manifest in the format that [`crate::manifest::read()`] reads. The same content always gives the same text.
+//!
+//! Records and offsets are not written, because an export has none.
+
+mod yaml;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
+use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_text::escape::escape;
+use serde_json::{Map, Value, json};
+
+pub use self::yaml::{quoted, yaml};
+use crate::manifest::model::{ENTITY_KEYS, KIND, Manifest, RESOURCE_KEYS, Section, Topic, User};
+use crate::manifest::scope::Selector;
+
+/// Largest number that all parsers of JSON and YAML read exactly.
+const EXACT_MAX: u64 = 1 << 53;
+
+/// Returns the text of a cluster file that begins with these comments.
+pub fn to_yaml(manifest: &Manifest, comments: &[String]) -> String {
+    let comments: String = comments.iter().map(|comment| format!("# {}\n", escape(comment))).collect();
+    let sections = sections(manifest).into_iter().map(|(key, value)| yaml(&json!({ key: value })));
+    comments + &sections.collect::<Vec<_>>().join("\n")
+}
+
+/// Returns the content of a cluster file as a JSON document.
+pub fn to_json(manifest: &Manifest) -> Value {
+    Value::Object(sections(manifest))
+}
+
+fn sections(manifest: &Manifest) -> Map<String, Value> {
+    let mut scope = selectors(&manifest.scope.included);
+    let excepted = selectors(&manifest.scope.excepted);
+    scope.extend((!excepted.is_empty()).then(|| ("except".to_owned(), excepted.into())));
+    mapping([
+        ("kind", Some(KIND.into())),
+        ("scope", (!scope.is_empty()).then(|| scope.into())),
+        ("topics", manifest.topics.as_ref().map(|topics| topics.iter().map(topic).collect())),
+        ("acls", manifest.acls.as_ref().map(acls)),
+        ("quotas", manifest.quotas.as_ref().map(|quotas| quotas.iter().map(quota).collect())),
+        ("users", manifest.users.as_ref().map(|users| users.iter().map(user).collect())),
+    ])
+}
+
+/// Returns a mapping of the values that are present.
+fn mapping<const N: usize>(entries: [(&str, Option<Value>); N]) -> Map<String, Value> {
+    entries.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))).collect()
+}
+
+fn selectors(all: &BTreeMap<Section, Vec<Selector>>) -> Map<String, Value> {
+    let selector = |section: Section, selector: &Selector| match selector.0.values().next() {
+        None => json!("*"),
+        Some(pattern) if *selector == Selector::of(section, pattern) => json!(pattern),
+        Some(_) => json!(selector.0),
+    };
+    let list = |(section, list): (&Section, &Vec<Selector>)| -> (String, Value) {
+        (section.name().to_owned(), list.iter().map(|one| selector(*section, one)).collect())
+    };
+    all.iter().map(list).collect()
+}
+
+fn topic((name, topic): (&String, &Topic)) -> Value {
+    let configs = |configs: &BTreeMap<String, String>| {
+        Value::Object(configs.iter().map(|(key, text)| (key.clone(), config_value(text))).collect())
+    };
+    let is_assigned = !topic.assignment.is_empty();
+    Value::Object(mapping([
+        ("name", Some(json!(name))),
+        ("partitions", topic.partitions.filter(|_| !is_assigned).map(Value::from)),
+        ("replication_factor", topic.replication_factor.filter(|_| !is_assigned).map(Value::from)),
+        ("assign", is_assigned.then(|| json!(topic.assignment))),
+        ("configs", topic.configs.as_ref().map(configs)),
+    ]))
+}
+
+/// Returns a number or a boolean if it is written exactly like the text, so that it needs no quotes.
+pub fn config_value(text: &str) -> Value {
+    let is_exact = |value: &Value| match value {
+        Value::Number(number) => number.as_f64().is_some_and(|number| number.abs() < EXACT_MAX as f64),
+        other => other.is_boolean(),
+    };
+    let typed = serde_json::from_str::<Value>(text).ok().filter(is_exact);
+    let is_same = |value: &Value| serde_json::to_string(value).is_ok_and(|written| written == text);
+    typed.filter(is_same).unwrap_or_else(|| text.into())
+}
+
+/// Returns one entry for each principal, resource and host.
+fn acls(acls: &BTreeSet<Acl>) -> Value {
+    let mut groups: BTreeMap<_, Vec<&Acl>> = BTreeMap::new();
+    for acl in acls {
+        let key = (&acl.principal, acl.resource_type, &acl.resource_name, acl.pattern, &acl.host);
+        groups.entry(key).or_default().push(acl);
+    }
+    let entries = groups.into_iter().map(|((principal, kind, name, pattern, host), group)| {
+        let operations = |permission: Permission| {
+            let own = group.iter().filter(|acl| acl.permission == permission);
+            let names: Vec<&str> = own.map(|acl| acl.operation.name()).collect();
+            (!names.is_empty()).then(|| json!(names))
+        };
+        let key = RESOURCE_KEYS.iter().find(|(_, known)| *known == kind).map_or(kind.name(), |(key, _)| key);
+        let is_cluster =
+            kind == ResourceType::Cluster && name == CLUSTER_NAME && pattern == PatternType::Literal;
+        Value::Object(mapping([
+            ("principal", Some(json!(principal))),
+            ("allow", operations(Permission::Allow)),
+            ("deny", operations(Permission::Deny)),
+            (key, Some(if is_cluster { json!(true) } else { json!(name) })),
+            ("pattern", (pattern != PatternType::Literal).then(|| json!(pattern.name()))),
+            ("host", (host != "*").then(|| json!(host))),
+        ]))
+    });
+    entries.collect()
+}
+
+fn quota((entity, values): (&QuotaEntity, &QuotaValues)) -> Value {
+    let parts = ENTITY_KEYS.iter().filter_map(|(name_key, default_key, kind)| {
+        Some(match entity.0.get(*kind)? {
+            Some(name) => ((*name_key).to_owned(), json!(name)),
+            None => ((*default_key).to_owned(), json!(true)),
+        })
+    });
+    let values = values.iter().map(|(key, value)| (key.clone(), config_value(&value.to_string())));
+    Value::Object(parts.chain(values).collect())
+}
+
+fn user((name, user): (&String, &User)) -> Value {
+    let counts: BTreeSet<Option<i32>> = user.credentials.values().copied().collect();
+    let each = user.credentials.iter().filter_map(|(mechanism, count)| Some((mechanism.name(), (*count)?)));
+    let iterations = match counts.first() {
+        Some(common) if counts.len() == 1 => common.map(Value::from),
+        _ => Some(json!(each.collect::<BTreeMap<_, _>>())),
+    };
+    Value::Object(mapping([
+        ("name", Some(json!(name))),
+        ("password", user.password.as_deref().map(Value::from)),
+        ("mechanisms", Some(user.credentials.keys().map(|mechanism| mechanism.name()).collect())),
+        ("iterations", iterations),
+    ]))
+}
