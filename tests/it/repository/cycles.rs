@@ -1,4 +1,5 @@
-//! Limits the size of import cycles: modules that use each other can only be understood together.
+//! Forbids import cycles between folders, and limits those between files. Modules that use each other can only be
+//! understood together.
 //!
 //! Reads the paths in the sources, such as `crate::output::{Cell, page::list}`, without the help of the compiler.
 //! `lib.rs` is not counted, because it uses all modules. Tests may use everything.
@@ -7,24 +8,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::tree;
 
-/// Maximum number of files in a cycle, by crate. Lower it when a cycle shrinks.
-const LARGEST_CYCLES: [(&str, usize); 15] = [
+/// Maximum number of files in a cycle, for each crate that has more than [`LARGEST_CYCLE`]. Lower it when a cycle
+/// shrinks.
+const LARGER_CYCLES: [(&str, usize); 10] = [
     ("cli", 9),
-    ("lib/client", 9),
-    ("devcluster/cluster", 2),
     ("devcluster/coordinator", 13),
     ("devcluster/log", 10),
     ("devcluster/metadata", 5),
     ("devcluster/node", 10),
     ("devcluster/raft", 6),
-    ("devcluster/server", 2),
-    ("lib/ops", 2),
+    ("devcluster/traffic", 5),
+    ("lib/client", 9),
     ("migrate", 25),
-    ("lib/records", 2),
-    ("migrate/rehearsal", 1),
-    ("tui", 3),
-    ("lib/wire", 1),
+    ("tests", 20),
 ];
+
+/// Maximum number of files in a cycle in all other crates.
+const LARGEST_CYCLE: usize = 3;
 
 /// Names of a module and its parents: `["commands", "topic", "list"]`.
 type Module = Vec<String>;
@@ -37,19 +37,69 @@ struct Paths<'a> {
     reexported: BTreeMap<&'a str, Vec<&'a str>>,
 }
 
+/// Modules that each module uses.
+type Uses = BTreeMap<Module, BTreeSet<Module>>;
+
 #[test]
-fn import_cycles_are_small() {
+fn cycles_between_files_are_small() {
     let mut faults = Vec::new();
-    for (name, limit) in LARGEST_CYCLES {
-        let cycle: Vec<String> = largest_cycle(name).iter().map(|module| module.join("::")).collect();
-        if cycle.len() > limit {
-            let (count, modules) = (cycle.len(), cycle.join(", "));
-            faults.push(format!(
-                "{count} files of {name} import each other in a cycle, and at most {limit} may: {modules}"
-            ));
+    for name in crate_directories() {
+        let limit = LARGER_CYCLES.iter().find(|(listed, _)| *listed == name);
+        let limit = limit.map_or(LARGEST_CYCLE, |(_, limit)| *limit);
+        for cycle in cycles(&modules_used_by_each(&format!("{name}/src/"))) {
+            if cycle.len() > limit {
+                let files: Vec<String> = cycle.iter().map(|module| module.join("/")).collect();
+                let (count, files) = (files.len(), files.join(", "));
+                faults
+                    .push(format!("{count} files of {name} form a cycle, and at most {limit} may: {files}"));
+            }
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn folders_do_not_import_each_other() {
+    let mut faults = Vec::new();
+    for name in crate_directories() {
+        let cycles = folder_cycles(&modules_used_by_each(&format!("{name}/src/")));
+        faults.extend(cycles.iter().map(|cycle| format!("in {name}/src: {cycle}")));
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn no_command_imports_another() {
+    let command = |module: &Module| match module.as_slice() {
+        [commands, name, ..] if commands == "commands" && name != "prelude" => Some(name.clone()),
+        _ => None,
+    };
+    let mut faults = Vec::new();
+    for (module, used) in modules_used_by_each("cli/src/") {
+        let Some(own) = command(&module) else { continue };
+        let others = used.iter().filter(|used| command(used).is_some_and(|other| other != own));
+        faults.extend(others.map(|used| format!("{} uses {}", module.join("/"), used.join("/"))));
+    }
+    assert!(faults.is_empty(), "move the shared code to lib/ops, or out of commands:\n{}", faults.join("\n"));
+}
+
+#[test]
+fn cycle_between_folders_is_found_although_no_files_form_one() {
+    let module = |path: &str| -> Module { path.split('/').map(str::to_owned).collect() };
+    let uses = |edges: [(&str, &[&str]); 5]| -> Uses {
+        edges.iter().map(|(from, to)| (module(from), to.iter().map(|path| module(path)).collect())).collect()
+    };
+    let circular = uses([
+        ("x/a/1", &["x/b/1"]),
+        ("x/a/2", &[]),
+        ("x/b/1", &[]),
+        ("x/b/2", &["x/c"]),
+        ("x/c", &["x/a/2"]),
+    ]);
+    assert_eq!(folder_cycles(&circular).len(), 1);
+    let layered =
+        uses([("x/a/1", &["x/b/1"]), ("x/a/2", &[]), ("x/b/1", &[]), ("x/b/2", &["x/c"]), ("x/c", &[])]);
+    assert_eq!(folder_cycles(&layered), [""; 0]);
 }
 
 #[test]
@@ -61,21 +111,49 @@ fn paths_in_groups_are_read() {
     assert_eq!(found, expected);
 }
 
-/// Returns the largest set of modules in which each one uses all others, directly or indirectly.
-fn largest_cycle(name: &str) -> Vec<Module> {
-    let uses = modules_used_by_each(&format!("{name}/src/"));
-    let reached: BTreeMap<&Module, BTreeSet<&Module>> =
-        uses.keys().map(|module| (module, reachable(module, &uses))).collect();
-    let cycle_of = |module: &Module| -> Vec<Module> {
-        let others =
-            reached[module].iter().filter(|other| **other != module && reached[**other].contains(module));
-        others.copied().chain([module]).cloned().collect()
+/// Returns the directories of all crates.
+fn crate_directories() -> Vec<String> {
+    let manifests = tree::files("", &["Cargo.toml"]);
+    manifests.iter().filter_map(|file| file.path.strip_suffix("/Cargo.toml").map(str::to_owned)).collect()
+}
+
+/// Describes each cycle among the entries of one directory that contains at least two folders.
+fn folder_cycles(uses: &Uses) -> Vec<String> {
+    let mut entries = Uses::new();
+    let mut imports: BTreeMap<(Module, Module), Vec<String>> = BTreeMap::new();
+    for (module, used) in uses.iter().flat_map(|(module, used)| used.iter().map(move |used| (module, used))) {
+        // A module and one of its ancestors belong to the same folder.
+        let Some(depth) = module.iter().zip(used).position(|(left, right)| left != right) else { continue };
+        let (from, to) = (module[..=depth].to_vec(), used[..=depth].to_vec());
+        entries.entry(from.clone()).or_default().insert(to.clone());
+        entries.entry(to.clone()).or_default();
+        imports.entry((from, to)).or_default().push(format!("{} -> {}", module.join("/"), used.join("/")));
+    }
+    let is_folder =
+        |entry: &Module| uses.keys().any(|module| module.len() > entry.len() && module.starts_with(entry));
+    let describe = |cycle: BTreeSet<&Module>| {
+        let inner = imports.iter().filter(|((from, to), _)| cycle.contains(from) && cycle.contains(to));
+        let lines = inner.map(|(_, imports)| format!("\n  {} of this kind: {}", imports.len(), imports[0]));
+        let names: Vec<String> = cycle.iter().map(|entry| entry.join("/")).collect();
+        format!("{} form a cycle{}", names.join(", "), lines.collect::<String>())
     };
-    uses.keys().map(cycle_of).max_by_key(Vec::len).expect("the crate has modules")
+    let has_two_folders =
+        |cycle: &BTreeSet<&Module>| cycle.iter().filter(|entry| is_folder(entry)).count() > 1;
+    cycles(&entries).into_iter().filter(has_two_folders).map(describe).collect()
+}
+
+/// Returns the sets of modules in which each one uses all others, directly or indirectly.
+fn cycles(uses: &Uses) -> BTreeSet<BTreeSet<&Module>> {
+    let reached: BTreeMap<&Module, BTreeSet<&Module>> =
+        uses.keys().map(|module| (module, reachable(module, uses))).collect();
+    let cycle_of = |module: &Module| -> BTreeSet<&Module> {
+        reached[module].iter().copied().filter(|other| reached[other].contains(module)).collect()
+    };
+    uses.keys().map(cycle_of).filter(|cycle| !cycle.is_empty()).collect()
 }
 
 /// Returns the modules that a module uses, directly or through others.
-fn reachable<'a>(from: &'a Module, uses: &'a BTreeMap<Module, BTreeSet<Module>>) -> BTreeSet<&'a Module> {
+fn reachable<'a>(from: &'a Module, uses: &'a Uses) -> BTreeSet<&'a Module> {
     let mut found = BTreeSet::new();
     let mut open = vec![from];
     while let Some(module) = open.pop() {
@@ -84,8 +162,11 @@ fn reachable<'a>(from: &'a Module, uses: &'a BTreeMap<Module, BTreeSet<Module>>)
     found
 }
 
-pub(crate) fn modules_used_by_each(sources: &str) -> BTreeMap<Module, BTreeSet<Module>> {
-    let files = tree::files(sources, &[".rs"]);
+pub(crate) fn modules_used_by_each(sources: &str) -> Uses {
+    let mut files = tree::files(sources, &[".rs"]);
+    files.retain(|file| {
+        !file.path[sources.len()..].trim_end_matches(".rs").split('/').any(|name| name == "tests")
+    });
     let module = |path: &str| -> Module {
         let path = path.trim_start_matches(sources).trim_end_matches(".rs").trim_end_matches("/mod");
         path.split('/').map(str::to_owned).collect()
@@ -94,7 +175,7 @@ pub(crate) fn modules_used_by_each(sources: &str) -> BTreeMap<Module, BTreeSet<M
         files.iter().map(|file| (module(&file.path), paths_in(without_tests(&file.text)))).collect();
     let used_by = |module: &Module, paths: &Paths<'_>| -> BTreeSet<Module> {
         let found = paths.used.iter().filter_map(|path| defining_module(path, module, &modules));
-        found.filter(|used| used != module).collect()
+        found.filter(|used| used != module && *used != ["lib"]).collect()
     };
     let inner = modules.iter().filter(|(module, _)| **module != ["lib"]);
     inner.map(|(module, paths)| (module.clone(), used_by(module, paths))).collect()
