@@ -89,7 +89,7 @@ fn static_quorum_is_upgraded_and_moves_to_another_controller() {
     assert_eq!(user.done(&words("topic list -o name")), "orders\n");
 }
 
-/// The walk-through of `docs/dev-nodes.md`.
+/// The walk-through of `docs/dev/cluster.md`.
 #[test]
 fn disk_of_a_voter_is_replaced_like_in_production() {
     let user = User::new();

@@ -1,5 +1,5 @@
 //! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, is planned ("later"), or is
-//! omitted for a reason ("no"). `docs/parity.md` is generated from `docs/parity.tsv`; `UPDATE=1` updates it. The
+//! omitted for a reason ("no"). `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1` updates it. The
 //! options are those in the `--help` of the tools of Kafka 4.3.1, and those announced for 4.4
 //! (`tests/data/apache-flags.tsv`).
 
@@ -16,7 +16,7 @@ fn root() -> PathBuf {
 
 /// Returns tool, option and equivalent of every row.
 fn rows() -> Vec<(String, String, String)> {
-    let text = std::fs::read_to_string(root().join("docs/parity.tsv")).unwrap();
+    let text = std::fs::read_to_string(root().join("docs/reference/parity.tsv")).unwrap();
     let row = |line: &str| {
         let mut fields = line.split('\t').map(str::to_owned);
         (fields.next().unwrap(), fields.next().unwrap(), fields.next().expect(line))
@@ -102,12 +102,15 @@ fn table_is_up_to_date() {
             text.push_str(&format!("| `{flag}` | {equivalent} |\n"));
         }
     }
-    let file = root().join("docs/parity.md");
+    let file = root().join("docs/reference/parity.md");
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(&file, &text).unwrap();
     }
     let written = std::fs::read_to_string(&file).unwrap_or_default();
-    assert!(written == text, "docs/parity.md is outdated, run: UPDATE=1 cargo test -p kr --test it parity");
+    assert!(
+        written == text,
+        "docs/reference/parity.md is outdated, run: UPDATE=1 cargo test -p kr --test it parity"
+    );
 }
 
 /// In debug builds, clap also checks that the options of a command have different names.

@@ -1,6 +1,6 @@
 //! Limits for schemas and data, which come from other people's registries and topics.
 //!
-//! `docs/limits.md` states them for users.
+//! `docs/reference/limits.md` states them for users.
 
 /// Size of the text of one schema.
 pub const MAX_SCHEMA_BYTES: usize = 4 << 20;

@@ -1,4 +1,4 @@
-"""The rolling restart of docs/operations.md under load, and `-o prometheus` with Prometheus's own parser."""
+"""The rolling restart of docs/admin/operations.md under load, and `-o prometheus` with Prometheus's own parser."""
 
 import os
 import pathlib
@@ -8,7 +8,7 @@ import unittest
 from cluster import KR, Cluster
 from waiting import run
 
-DOCS = pathlib.Path(__file__).parents[3] / "docs" / "operations.md"
+DOCS = pathlib.Path(__file__).parents[3] / "docs" / "admin" / "operations.md"
 ODD_GROUPS = ('a "quoted" \\ name', "two\nlines", "bell\x07", "bell\\u{7}", "grüße {x=1}")
 
 

@@ -1,4 +1,4 @@
-//! Generates `docs/protocol.md`, the list of supported APIs, from the tables and the headers of the handlers.
+//! Generates `docs/reference/protocol.md`, the list of supported APIs, from the tables and the headers of the handlers.
 //!
 //! Fails if the page is outdated. `UPDATE=1 cargo test -p kr-tests --test repository` rewrites it. The `versions:`
 //! lines in the headers must match the table.
@@ -11,7 +11,7 @@ use kr_wire::api::{self, ApiRow};
 
 use crate::tree;
 
-const PAGE: &str = "docs/protocol.md";
+const PAGE: &str = "docs/reference/protocol.md";
 const HANDLERS: &str = "devcluster/node/src/api/handlers";
 
 const INTRODUCTION: &str = "\

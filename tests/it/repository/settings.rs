@@ -1,4 +1,4 @@
-//! Generates `docs/settings.md`, the configuration keys that `kr dev` supports, from the tables of `kr-metadata`.
+//! Generates `docs/reference/settings.md`, the configuration keys that `kr dev` supports, from the tables of `kr-metadata`.
 //!
 //! Fails if the page is outdated. `UPDATE=1 cargo test -p kr-tests --test repository` rewrites it.
 
@@ -9,7 +9,7 @@ use kr_metadata::configs::{GROUP_KEYS, Key, TOPIC_KEYS, UNDESCRIBED_BROKER_KEYS,
 use crate::generated::check_page;
 use crate::tree::files;
 
-const PAGE: &str = "docs/settings.md";
+const PAGE: &str = "docs/reference/settings.md";
 
 const INTRODUCTION: &str = "\
 # Settings of the local cluster
