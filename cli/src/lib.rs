@@ -29,6 +29,7 @@ pub mod sizes;
 pub mod spans;
 mod suggest;
 pub mod tree;
+pub mod vocabulary;
 mod watch;
 
 use kr_text::spelling;
@@ -84,6 +85,7 @@ pub(crate) fn carry_out(command: Command, matches: &ArgMatches, mut context: Con
         .and_then(|runtime| {
             let _said = tracing::subscriber::set_default(listener(verbosity));
             let outcome = runtime.block_on(async {
+                commands::dev::refuse_unused_options(&args::innermost(matches).0, &context.global)?;
                 if let Some(interval) = watch::interval(matches) {
                     return watch::run(matches, interval, &mut context).await;
                 }

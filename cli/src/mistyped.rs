@@ -8,7 +8,7 @@ use clap::error::ErrorKind;
 use kr_client::options::properties::is_secret;
 use kr_text::shell;
 
-use crate::{spelling, tree};
+use crate::{spelling, tree, vocabulary};
 
 /// Subcommands of `kr dev` that users type without `dev`.
 const OF_DEV: [&str; 10] = ["up", "down", "run", "kill", "start", "stop", "pause", "resume", "heal", "logs"];
@@ -139,7 +139,7 @@ fn descend<'c, 'w>(root: &'c Command, words: &'w [&'w str]) -> (&'c Command, Str
 fn after_global_options<'w, 'a>(root: &Command, mut words: &'w [&'a str]) -> &'w [&'a str] {
     while let Some(word) = words.first() {
         let length = root.get_arguments().find_map(|arg| {
-            let longs = arg.get_long().into_iter().chain(arg.get_all_aliases().unwrap_or_default());
+            let longs = vocabulary::long_names(arg);
             let mut names =
                 longs.map(|long| format!("--{long}")).chain(arg.get_short().map(|c| format!("-{c}")));
             let has_value = arg.get_action().takes_values();

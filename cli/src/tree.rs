@@ -8,10 +8,10 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
 
 use crate::args::GLOBAL;
-use crate::commands::Cli;
+use crate::commands::{Cli, dev};
 use crate::output::metrics;
 use crate::output::options::{HEADING as OUTPUT, ViewArgs, with_metrics};
-use crate::{help, schemas, watch};
+use crate::{help, schemas, vocabulary, watch};
 
 /// Returns the tree for parsing and help. `-h` shows fewer options than `--help`.
 pub fn command() -> Command {
@@ -81,19 +81,42 @@ fn for_line(words: &[OsString]) -> Command {
         let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
         names.any(|name| words.iter().any(|word| word == name))
     };
-    let root = with_other_names_of_context(Cli::command()).mut_subcommands(|inner| {
+    let root = with_other_names_of_context(Cli::command());
+    let globals = global_options(&root);
+    let root = root.mut_subcommands(|inner| {
         if !is_named(&inner) {
             return inner;
         }
         let mut path = vec![inner.get_name().to_owned()];
-        for_terminal(finish(inner, &mut path))
+        for_terminal(finish(inner, &mut path, &globals))
     });
     shorten(root)
 }
 
 /// Returns the tree with the complete help texts, from which the documentation is generated.
 pub fn full() -> Command {
-    finish(with_other_names_of_context(Cli::command()), &mut Vec::new())
+    let root = with_other_names_of_context(Cli::command());
+    let globals = global_options(&root);
+    finish(root, &mut Vec::new(), &globals)
+}
+
+fn global_options(root: &Command) -> Vec<Arg> {
+    root.get_arguments().filter(|arg| arg.is_global_set()).cloned().collect()
+}
+
+/// Omits the global options that a command refuses from its help. They are still parsed, so that the command can say
+/// why it refuses them.
+fn hide_refused_options(command: Command, path: &str, globals: &[Arg]) -> Command {
+    let unused = dev::unused_options(path);
+    let is_unused =
+        |arg: &&Arg| unused.iter().flat_map(|unused| unused.names).any(|name| arg.get_long() == Some(name));
+    globals.iter().filter(is_unused).fold(command, |command, global| {
+        if command.get_arguments().any(|own| own.get_id() == global.get_id()) {
+            command.mut_arg(global.get_id(), |own| own.hide(true))
+        } else {
+            command.arg(global.clone().hide(true))
+        }
+    })
 }
 
 /// Other names of `--context`, as used by rpk, kcl and kaf. They are accepted if the command has no option with that
@@ -110,12 +133,8 @@ fn with_other_names_of_context(root: Command) -> Command {
 /// Makes sure that the other names of `--context` do not conflict with options of the command: a command with such an
 /// option gets its own `--context` without that name.
 fn keep_own_names(command: Command, context: &Arg) -> Command {
-    let is_own = |name: &&str| {
-        command.get_arguments().any(|arg| {
-            let aliases = arg.get_all_aliases().unwrap_or_default();
-            arg.get_long() == Some(*name) || aliases.contains(name)
-        })
-    };
+    let is_own =
+        |name: &&str| command.get_arguments().flat_map(vocabulary::long_names).any(|own| own == *name);
     let (own, free): (Vec<&str>, Vec<&str>) = OTHER_NAMES.into_iter().partition(is_own);
     let command = if own.is_empty() { command } else { command.arg(context.clone().aliases(free)) };
     command.mut_subcommands(|inner| keep_own_names(inner, context))
@@ -160,32 +179,36 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
     found
 }
 
-/// Adds the output options to the commands that print items, adds `--watch` to those that support it, and formats
-/// examples like the rest of the help.
-fn finish(command: Command, path: &mut Vec<String>) -> Command {
-    let mut command = match command.get_after_help().map(ToString::to_string) {
+/// Adds what commands have in common: output options, `--watch`, other spellings, and the format of examples.
+fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command {
+    let command = match command.get_after_help().map(ToString::to_string) {
         Some(text) => command.after_help(help::titled(&text)),
         None => command,
     };
-    if !command.has_subcommands() {
-        // `kr produce` has its own `-o`.
-        let has_own = command.get_arguments().any(|arg| arg.get_id() == "output");
-        if !has_own && schemas::prints_items(&path.join(" ")) {
-            command = ViewArgs::augment_args(command);
-        }
-        if metrics::COMMANDS.contains(&path.join(" ").as_str()) {
-            command = command.mut_args(|arg| if arg.get_id() == "output" { with_metrics(arg) } else { arg });
-        }
-        let is_watchable = watch::can_be_watched(path, &command);
-        return if is_watchable { command.arg(watch::arg()) } else { command };
+    let command = if command.has_subcommands() {
+        command.mut_subcommands(|inner| {
+            path.push(inner.get_name().to_owned());
+            let finished = finish(inner, path, globals);
+            path.pop();
+            finished
+        })
+    } else {
+        with_output_options(command, path)
+    };
+    vocabulary::accept_other_spellings(hide_refused_options(command, &path.join(" "), globals))
+}
+
+/// Adds the output options if the command prints items, and `--watch` if it supports that.
+fn with_output_options(mut command: Command, path: &[String]) -> Command {
+    // `kr produce` has its own `-o`.
+    let has_own = command.get_arguments().any(|arg| arg.get_id() == "output");
+    if !has_own && schemas::prints_items(&path.join(" ")) {
+        command = ViewArgs::augment_args(command);
     }
-    command = command.mut_subcommands(|inner| {
-        path.push(inner.get_name().to_owned());
-        let finished = finish(inner, path);
-        path.pop();
-        finished
-    });
-    command
+    if metrics::COMMANDS.contains(&path.join(" ").as_str()) {
+        command = command.mut_args(|arg| if arg.get_id() == "output" { with_metrics(arg) } else { arg });
+    }
+    if watch::can_be_watched(path, &command) { command.arg(watch::arg()) } else { command }
 }
 
 /// Returns true if `-h` hides the option: the common options except the most important ones.

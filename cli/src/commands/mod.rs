@@ -127,6 +127,7 @@ pub enum Command {
     Quorum(quorum::QuorumCommand),
     /// Get and set configs of topics, brokers, groups and client metrics
     #[command(subcommand, alias = "configs")]
+    #[command(hide = true)]
     Config(config::ConfigCommand),
     /// Move partitions between brokers
     #[command(subcommand)]
@@ -168,6 +169,7 @@ pub enum Command {
     /// Make the cluster match a cluster file
     Apply(apply::ApplyArgs),
     /// List the changes made from this machine
+    #[command(after_help = "Examples:\n  kr journal\n  kr journal --limit 100 --all")]
     Journal(journal::JournalArgs),
     /// Undo a change from the journal
     #[command(subcommand)]

@@ -71,7 +71,7 @@ pub struct WatchArgs {
     #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
     span: Option<Duration>,
     /// Stop after this many events
-    #[arg(short = 'n', long = "count", value_name = "N")]
+    #[arg(short = 'n', long = "limit", value_name = "N")]
     count: Option<u64>,
     /// Output format
     #[arg(short = 'o', long = "output", value_name = "FORMAT", value_enum, default_value_t = Form::Lines)]

@@ -43,6 +43,7 @@ mod topic_changes;
 mod topics;
 mod tunnels;
 mod usage;
+mod vocabulary;
 mod waiting;
 mod watch;
 

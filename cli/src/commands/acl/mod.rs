@@ -34,6 +34,7 @@ pub enum AclCommand {
     /// List the principals that are allowed to do something
     WhoCan(who_can::WhoCanArgs),
     /// Find ACLs without effect and ACLs that allow too much
+    #[command(after_help = "Examples:\n  kr acl lint\n  kr acl lint --fail-on warning")]
     Lint(lint::LintArgs),
 }
 

@@ -20,7 +20,7 @@ pub struct ResourceArgs {
     #[arg(long)]
     cluster: bool,
     /// Transactional id
-    #[arg(long = "txn", alias = "transactional-id", value_name = "ID")]
+    #[arg(long = "transactional-id", value_name = "ID")]
     transactional_ids: Vec<String>,
     /// Delegation token
     #[arg(long = "token", alias = "delegation-token", value_name = "ID")]

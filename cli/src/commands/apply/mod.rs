@@ -49,7 +49,7 @@ pub struct ApplyArgs {
     #[arg(long)]
     reset_passwords: bool,
     /// Apply the files even if this user loses access
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "allow-lockout")]
     allow_lockout: bool,
     #[command(flatten)]
     change: ChangeArgs,

@@ -21,13 +21,20 @@ Examples:
 pub enum ConfigCommand {
     /// Show configs and the source of each value
     #[command(aliases = ["list", "ls", "describe"])]
+    #[command(after_help = "Examples:\n  kr broker config get 1\n  kr broker config get --default --all")]
     Get(GetArgs),
     /// Set configs while the broker runs: KEY=VALUE..
+    #[command(after_help = "\
+Examples:
+  kr broker config set 1 log.cleaner.threads=2
+  kr broker config set --default log.retention.ms=7d --dry-run")]
     Set(SetArgs),
     /// Remove overrides, so that the default applies again
     #[command(aliases = ["delete", "rm"])]
+    #[command(after_help = "Examples:\n  kr broker config unset 1 log.cleaner.threads")]
     Unset(UnsetArgs),
     /// Show configs that differ between brokers; exit code 3 if any do
+    #[command(after_help = "Examples:\n  kr broker config diff\n  kr broker config diff 1 2")]
     Diff(DiffArgs),
 }
 

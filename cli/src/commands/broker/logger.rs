@@ -14,11 +14,14 @@ const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
 pub enum LoggerCommand {
     /// Show the log level of each logger
     #[command(aliases = ["ls", "get", "describe"])]
+    #[command(after_help = "Examples:\n  kr broker logger list 1")]
     List(ListArgs),
     /// Set log levels: LOGGER=LEVEL..
+    #[command(after_help = "Examples:\n  kr broker logger set 1 kafka.request.logger=DEBUG")]
     Set(SetArgs),
     /// Reset loggers to the level of the root logger
     #[command(alias = "unset")]
+    #[command(after_help = "Examples:\n  kr broker logger reset 1 kafka.request.logger")]
     Reset(ResetArgs),
 }
 

@@ -17,9 +17,11 @@ use crate::commands::prelude::*;
 pub enum BrokerCommand {
     /// List brokers, including fenced ones
     #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr broker list\n  kr broker list --fenced")]
     List(list::ListArgs),
     /// Show address, version, features, leaders and replicas of a broker
     #[command(alias = "get")]
+    #[command(after_help = "Examples:\n  kr broker describe 1")]
     Describe(describe::DescribeArgs),
     /// Check whether brokers or controllers can be stopped now without an outage
     CanStop(can_stop::CanStopArgs),
@@ -30,6 +32,7 @@ pub enum BrokerCommand {
     #[command(subcommand, alias = "loggers")]
     Logger(logger::LoggerCommand),
     /// Remove the registration of a broker that will not return
+    #[command(after_help = "Examples:\n  kr broker unregister 4 --dry-run")]
     Unregister(unregister::UnregisterArgs),
 }
 

@@ -16,7 +16,7 @@ pub struct UnregisterArgs {
     #[arg(value_name = "ID")]
     broker: i32,
     /// Unregister a broker that is still running; it registers again at its next start
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "even-active")]
     even_active: bool,
     #[command(flatten)]
     change: ChangeArgs,

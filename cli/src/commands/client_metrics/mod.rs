@@ -10,14 +10,17 @@ use crate::commands::prelude::*;
 pub enum ClientMetricsCommand {
     /// List subscriptions
     #[command(aliases = ["ls", "get"])]
+    #[command(after_help = "Examples:\n  kr client-metrics list")]
     List,
     /// Show metrics, interval and client selection of subscriptions
+    #[command(after_help = "Examples:\n  kr client-metrics describe slow")]
     Describe(list::DescribeArgs),
     /// Create or change a subscription
     #[command(aliases = ["create", "alter"])]
     Set(change::SetArgs),
     /// Delete subscriptions
     #[command(alias = "rm")]
+    #[command(after_help = "Examples:\n  kr client-metrics delete slow")]
     Delete(change::DeleteArgs),
 }
 

@@ -13,16 +13,21 @@ use crate::commands::prelude::*;
 pub enum ClusterCommand {
     /// Show cluster id, controller, brokers and features
     #[command(alias = "describe")]
+    #[command(after_help = "Examples:\n  kr cluster info\n  kr -c prod cluster info -o json")]
     Info,
     /// Print the cluster id
     #[command(alias = "cluster-id")]
+    #[command(after_help = "Examples:\n  kr cluster id")]
     Id,
     /// List brokers and controllers, including fenced and lost ones
     #[command(aliases = ["ls", "list-endpoints"])]
+    #[command(hide = true)]
     Nodes(nodes::NodesArgs),
     /// List the API versions that brokers support
+    #[command(after_help = "Examples:\n  kr cluster api-versions\n  kr cluster api-versions 1")]
     ApiVersions(api_versions::ApiVersionsArgs),
     /// Show how leaders, replicas and bytes are spread over brokers and racks
+    #[command(after_help = "Examples:\n  kr cluster balance\n  kr cluster balance --by rack")]
     Balance(balance::BalanceArgs),
 }
 

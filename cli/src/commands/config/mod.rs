@@ -65,7 +65,7 @@ pub struct PairArgs {
     #[arg(value_name = "KEY=VALUE", required_unless_present = "from_file", value_parser = key_value)]
     pairs: Vec<(String, String)>,
     /// Read more KEY=VALUE lines from a properties file; `-` is standard input
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "file", value_name = "FILE")]
     from_file: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,

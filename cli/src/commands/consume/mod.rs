@@ -73,7 +73,7 @@ pub struct ConsumeArgs {
     #[arg(long, conflicts_with_all = ["tail", "group", "share"])]
     pub(super) latest_per_key: bool,
     /// Stop after N records
-    #[arg(short = 'n', long = "max-messages", aliases = ["num", "count"], value_name = "N")]
+    #[arg(short = 'n', long = "limit", value_name = "N")]
     pub(super) count: Option<u64>,
     /// Stop reading each partition after N records
     #[arg(long, value_name = "N", conflicts_with = "group")]
@@ -97,7 +97,7 @@ pub struct ConsumeArgs {
     #[arg(long, value_enum, value_name = "TYPE", default_value_t, requires = "share")]
     pub(super) ack: share::Ack,
     /// Only print records that match, such as `key == "a" && value.amount > 10`
-    #[arg(long = "where", value_name = "EXPR", visible_alias = "filter")]
+    #[arg(long = "where", value_name = "EXPR")]
     pub(super) condition: Option<String>,
     /// Only print records with this key; reads only the partition of the key
     #[arg(long, value_name = "KEY")]

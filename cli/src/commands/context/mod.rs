@@ -23,13 +23,17 @@ use crate::config::{Config, Store};
 pub enum ContextCommand {
     /// List contexts
     #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr context list")]
     List,
     /// Select the current context
+    #[command(after_help = "Examples:\n  kr context use prod")]
     Use(current::UseArgs),
     /// Print the name of the current context
+    #[command(after_help = "Examples:\n  kr context current")]
     Current,
     /// Show the settings of a context
     #[command(aliases = ["describe", "get"])]
+    #[command(after_help = "Examples:\n  kr context show prod")]
     Show(show::ShowArgs),
     /// Add a context
     #[command(alias = "create")]
@@ -39,9 +43,11 @@ pub enum ContextCommand {
     Edit(edit::EditArgs),
     /// Remove a context
     #[command(aliases = ["rm", "delete"])]
+    #[command(after_help = "Examples:\n  kr context remove staging")]
     Remove(remove::RemoveArgs),
     /// Rename a context
     #[command(alias = "mv")]
+    #[command(after_help = "Examples:\n  kr context rename staging test")]
     Rename(rename::RenameArgs),
     /// Import contexts from a file of another client or tool
     Import(import::ImportArgs),
@@ -51,6 +57,7 @@ pub enum ContextCommand {
     #[command(alias = "check")]
     Doctor(doctor::DoctorArgs),
     /// Accept the .kr.toml file of this project
+    #[command(after_help = "Examples:\n  kr context trust")]
     Trust(trust::TrustArgs),
 }
 

@@ -10,6 +10,7 @@ use crate::commands::prelude::*;
 pub enum ControllerCommand {
     /// List controllers, including registered ones that are gone
     #[command(aliases = ["ls", "get"])]
+    #[command(after_help = "Examples:\n  kr controller list")]
     List,
     /// Remove the registration of a controller that will not return (Kafka 4.4)
     Unregister(unregister::UnregisterArgs),

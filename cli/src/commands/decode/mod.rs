@@ -29,7 +29,7 @@ pub struct DecodeArgs {
     #[arg(long, value_name = "N", conflicts_with = "offset")]
     tail: Option<usize>,
     /// Stop after N records
-    #[arg(short = 'n', long = "max-messages", value_name = "N")]
+    #[arg(short = 'n', long = "limit", value_name = "N")]
     count: Option<u64>,
     /// Keep running and print new records as they arrive
     #[arg(short = 'F', long)]

@@ -1,57 +1,81 @@
-//! Refuses the global options that cannot affect a verb of `kr dev`.
+//! Global options that cannot affect a verb of `kr dev`: help omits them, and the verb refuses them.
 //!
 //! The verbs talk to the process of a local cluster, not to brokers, so client properties have nothing to apply to.
 
-use super::DevCommand;
-use super::snapshot::SnapshotCommand;
 use crate::args::GlobalArgs;
 use crate::error::CliError;
 
-/// Returns a usage error for the first global option that cannot affect a verb.
-pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result<(), CliError> {
-    let first =
-        |options: &[(&'static str, bool)]| options.iter().find(|(_, is_set)| *is_set).map(|(name, _)| *name);
-    let refused = |option: &str, why: &str| CliError::usage(format!("{option} has no effect here: {why}"));
-    if let Some(option) = first(&[
-        ("-X", !global.properties.is_empty()),
-        ("--command-config", global.command_config.is_some()),
-        ("--schema-registry-url", global.schema_registry_url.is_some()),
-        ("--sasl-password-stdin", global.sasl_password_stdin),
-    ]) {
-        let error = refused(option, "`kr dev` uses no client properties");
-        return Err(error.hint("to set a broker property, use `kr dev up --set KEY=VALUE`"));
+/// Options that a verb does not accept for the same reason.
+pub struct UnusedOptions {
+    /// Long names of the options.
+    pub names: &'static [&'static str],
+    reason: &'static str,
+    hint: Option<&'static str>,
+}
+
+/// Options that select a cluster.
+const SELECTION: &[&str] = &["bootstrap-server", "bootstrap-controller", "context"];
+
+/// Returns the global options that cannot affect a command, such as `dev snapshot list`.
+pub fn unused_options(path: &str) -> Vec<UnusedOptions> {
+    let verb = match path.split_once(' ') {
+        Some(("dev", verb)) => verb,
+        None if path == "dev" => "",
+        _ => return Vec::new(),
+    };
+    let unused = |names, reason| UnusedOptions { names, reason, hint: None };
+    let mut options = vec![
+        UnusedOptions {
+            names: &["property", "command-config", "schema-registry-url", "sasl-password-stdin"],
+            reason: "`kr dev` uses no client properties",
+            hint: Some("to set a broker property, use `kr dev up --set KEY=VALUE`"),
+        },
+        unused(&["address-map", "proxy", "proxy-command"], "`kr dev` reaches its clusters directly"),
+    ];
+    options.extend(match verb {
+        "run" => Some(unused(SELECTION, "`kr dev run` creates a cluster of its own")),
+        "import" => Some(unused(SELECTION, "name the new cluster with --name")),
+        "list" => Some(unused(SELECTION, "`kr dev list` lists all local clusters")),
+        "snapshot list" | "snapshot delete" => Some(unused(SELECTION, "snapshots belong to no cluster")),
+        _ => None,
+    });
+    let only_reads_files =
+        ["list", "snapshot list", "snapshot delete", "snapshot save", "env", "logs", "acls", "export"];
+    if only_reads_files.contains(&verb) {
+        options.push(unused(&["timeout"], "the command only reads files"));
     }
-    if let Some(option) = global.tunnel_options().next() {
-        return Err(refused(option.flag, "`kr dev` reaches its clusters directly"));
-    }
-    let selection = first(&[
-        ("-b", !global.bootstrap.is_empty()),
-        ("--bootstrap-controller", !global.bootstrap_controllers.is_empty()),
-        ("-c", global.context.is_some()),
-    ]);
-    match (command, selection) {
-        (DevCommand::Run(_), Some(option)) => {
-            Err(refused(option, "`kr dev run` creates a cluster of its own"))
-        }
-        (DevCommand::Import(_), Some(option)) => Err(refused(option, "name the new cluster with --name")),
-        (DevCommand::List, Some(option)) => Err(refused(option, "`kr dev list` lists all local clusters")),
-        (DevCommand::Snapshot(SnapshotCommand::List | SnapshotCommand::Delete(_)), Some(option)) => {
-            Err(refused(option, "snapshots belong to no cluster"))
-        }
-        (DevCommand::Down(args), Some(option)) if args.all => {
-            Err(refused(option, "--all selects all local clusters"))
-        }
-        (
-            DevCommand::List
-            | DevCommand::Snapshot(
-                SnapshotCommand::List | SnapshotCommand::Delete(_) | SnapshotCommand::Save(_),
-            )
-            | DevCommand::Env(_)
-            | DevCommand::Logs(_)
-            | DevCommand::Acls(_)
-            | DevCommand::Export(_),
-            _,
-        ) if global.timeout.is_some() => Err(refused("--timeout", "the command only reads files")),
-        _ => Ok(()),
-    }
+    options
+}
+
+/// Returns a usage error for the first global option that cannot affect a command.
+pub fn refuse_unused_options(path: &str, global: &GlobalArgs) -> Result<(), CliError> {
+    unused_options(path).iter().try_for_each(|unused| refuse(unused, global))
+}
+
+/// Returns a usage error if an option selects one cluster, although `--all` selects all of them.
+pub(super) fn refuse_selection_with_all(global: &GlobalArgs) -> Result<(), CliError> {
+    refuse(
+        &UnusedOptions { names: SELECTION, reason: "--all selects all local clusters", hint: None },
+        global,
+    )
+}
+
+fn refuse(unused: &UnusedOptions, global: &GlobalArgs) -> Result<(), CliError> {
+    let given = [
+        ("property", "-X", !global.properties.is_empty()),
+        ("command-config", "--command-config", global.command_config.is_some()),
+        ("schema-registry-url", "--schema-registry-url", global.schema_registry_url.is_some()),
+        ("sasl-password-stdin", "--sasl-password-stdin", global.sasl_password_stdin),
+        ("address-map", "--address-map", !global.address_map.is_empty()),
+        ("proxy", "--proxy", global.proxy.is_some()),
+        ("proxy-command", "--proxy-command", global.proxy_command.is_some()),
+        ("bootstrap-server", "-b", !global.bootstrap.is_empty()),
+        ("bootstrap-controller", "--bootstrap-controller", !global.bootstrap_controllers.is_empty()),
+        ("context", "-c", global.context.is_some()),
+        ("timeout", "--timeout", global.timeout.is_some()),
+    ];
+    let found = given.iter().find(|(name, _, is_set)| *is_set && unused.names.contains(name));
+    let Some((_, flag, _)) = found else { return Ok(()) };
+    let error = CliError::usage(format!("{flag} has no effect here: {}", unused.reason));
+    Err(unused.hint.into_iter().fold(error, CliError::hint))
 }

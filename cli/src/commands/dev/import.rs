@@ -35,7 +35,7 @@ pub struct ImportArgs {
     name: NameArgs,
 
     /// Import even if the copy differs from the original, for example because nodes are missing
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "force")]
     force: bool,
 
     /// Delete the data of a stopped cluster with this name. If it has the same cluster id, it keeps its ports,

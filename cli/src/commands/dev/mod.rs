@@ -52,6 +52,7 @@ use crate::commands::prelude::*;
 
 use clusters::NameArgs;
 pub use clusters::{supervisor, up_error};
+pub use global_options::{refuse_unused_options, unused_options};
 use process::{FaultArgs, NodesArgs};
 pub use run::start_temporary;
 pub use shape_args::{RolesArg, ShapeArgs};
@@ -60,16 +61,26 @@ pub use shape_args::{RolesArg, ShapeArgs};
 #[derive(Debug, Subcommand)]
 pub enum DevCommand {
     /// Start a cluster, or restart a stopped one with its data
+    #[command(after_help = "\
+Examples:
+  kr dev up -d
+  kr dev up -d --nodes 1 --topic orders:3
+  kr dev up -d --name secured --secure")]
     Up(up::UpArgs),
     /// Stop a cluster and keep its data
+    #[command(after_help = "Examples:\n  kr dev down\n  kr dev down --all --delete")]
     Down(down::DownArgs),
     /// Run a command with a temporary cluster
+    #[command(after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --chaos -- ./run-tests")]
     Run(run::RunArgs),
     /// Show the state of a cluster and its nodes
+    #[command(after_help = "Examples:\n  kr dev status\n  kr dev status --watch")]
     Status(status::StatusArgs),
     /// Print environment variables for clients of a cluster
+    #[command(after_help = "Examples:\n  kr dev env\n  kr dev env --user alice")]
     Env(env::EnvArgs),
     /// List local clusters
+    #[command(after_help = "Examples:\n  kr dev list")]
     List,
     /// Add and remove nodes of a running cluster, or replace their disks
     #[command(subcommand)]
@@ -78,6 +89,7 @@ pub enum DevCommand {
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
     /// Show the logs of nodes
+    #[command(after_help = "Examples:\n  kr dev logs --follow\n  kr dev logs 2 --tail 50")]
     Logs(logs::LogsArgs),
     /// Print the requests of clients as they happen
     Trace(trace::TraceArgs),
@@ -87,16 +99,22 @@ pub enum DevCommand {
     #[command(subcommand)]
     Fault(rules::RuleCommand),
     /// Kill nodes without a clean shutdown
+    #[command(after_help = "Examples:\n  kr dev kill 2\n  kr dev kill @leader:orders-0 --for 10s")]
     Kill(FaultArgs),
     /// Shut nodes down cleanly
+    #[command(after_help = "Examples:\n  kr dev stop 2\n  kr dev stop @controller --wait")]
     Stop(FaultArgs),
     /// Kill nodes and drop the data that they have not flushed to disk
+    #[command(after_help = "Examples:\n  kr dev power-off @rack:a --for 10s")]
     PowerOff(FaultArgs),
     /// Start nodes that are down
+    #[command(after_help = "Examples:\n  kr dev start 2 --wait")]
     Start(NodesArgs),
     /// Freeze nodes while their connections stay open
+    #[command(after_help = "Examples:\n  kr dev pause @coordinator:billing --for 20s")]
     Pause(FaultArgs),
     /// Resume paused nodes
+    #[command(after_help = "Examples:\n  kr dev resume 2")]
     Resume(NodesArgs),
     /// Cut the network between nodes; clients still reach all of them
     Partition(partition::PartitionArgs),
@@ -109,6 +127,7 @@ pub enum DevCommand {
     /// Force groups to rebalance
     Rebalance(rebalance::RebalanceArgs),
     /// Undo all faults: restore links and disks, resume and start nodes, remove fault rules
+    #[command(after_help = "Examples:\n  kr dev heal --wait")]
     Heal(partition::HealArgs),
     /// Show the ACLs that clients needed on a cluster with --learn-acls
     Acls(acls::AclsArgs),
@@ -159,7 +178,9 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
 
 /// Runs a verb of `kr dev`.
 pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, CliError> {
-    global_options::refuse_unused(&command, &context.global)?;
+    if matches!(&command, DevCommand::Down(args) if args.all) {
+        global_options::refuse_selection_with_all(&context.global)?;
+    }
     match command {
         DevCommand::Up(mut args) => {
             args.name.resolve(context)?;

@@ -39,7 +39,7 @@ pub enum NodeCommand {
     #[command(after_help = ADD_EXAMPLES)]
     Add(AddNodeArgs),
     /// Stop and unregister a node, and delete its directories
-    #[command(visible_alias = "rm", after_help = REMOVE_EXAMPLES)]
+    #[command(after_help = REMOVE_EXAMPLES)]
     Remove(RemoveNodeArgs),
     /// Restart a node with empty directories, as after the loss of its disks
     #[command(alias = "wipe", after_help = REPLACE_EXAMPLES)]
@@ -113,7 +113,7 @@ pub struct ReplaceDiskArgs {
     name: WhichArgs,
 
     /// Replace it even if records or the majority of the quorum are lost
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "allow-data-loss")]
     allow_data_loss: bool,
 
     #[command(flatten)]

@@ -45,10 +45,11 @@ pub enum SnapshotCommand {
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(OneSnapshotArgs),
     /// List the snapshots
-    #[command(visible_alias = "ls")]
+    #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr dev snapshot list")]
     List,
     /// Delete snapshots; clusters that began with them keep their data
-    #[command(visible_alias = "rm")]
+    #[command(after_help = "Examples:\n  kr dev snapshot delete seeded")]
     Delete(DeleteSnapshotArgs),
 }
 

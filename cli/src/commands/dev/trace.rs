@@ -37,7 +37,7 @@ pub struct TraceArgs {
     excluded_apis: Vec<Api>,
 
     /// Stop after N requests; exit with code 3 if the trace ends before
-    #[arg(short = 'n', long = "max-requests", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(short = 'n', long = "limit", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     count: Option<u64>,
 
     /// Stop after this time [default: at Ctrl-C, or when the cluster stops]

@@ -18,7 +18,7 @@ const KRAFT_VERSION: &str = "kraft.version";
 #[group(required = true, multiple = false)]
 struct LevelArgs {
     /// Use the levels of this release, such as 4.1
-    #[arg(long, alias = "release-version", value_name = "RELEASE", value_parser = release)]
+    #[arg(long, value_name = "RELEASE", value_parser = release)]
     release: Option<i16>,
     /// Features with their new level; 0 disables a feature
     #[arg(value_name = "NAME=LEVEL", value_parser = feature_level)]

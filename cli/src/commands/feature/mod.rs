@@ -14,6 +14,7 @@ use crate::commands::prelude::*;
 pub enum FeatureCommand {
     /// List features with their current and supported levels
     #[command(aliases = ["ls", "describe", "get"])]
+    #[command(after_help = "Examples:\n  kr feature list\n  kr feature list --node 1")]
     List(list::ListArgs),
     /// Raise feature levels to those of a release, or one by one
     Upgrade(change::UpgradeArgs),
@@ -21,11 +22,14 @@ pub enum FeatureCommand {
     Downgrade(change::DowngradeArgs),
     /// Show the feature levels of a release
     #[command(alias = "version-mapping")]
+    #[command(after_help = "Examples:\n  kr feature mapping 4.1")]
     Mapping(tables::MappingArgs),
     /// Show what a feature level depends on
     #[command(alias = "feature-dependencies")]
+    #[command(after_help = "Examples:\n  kr feature deps eligible.leader.replicas.version=1")]
     Deps(tables::DepsArgs),
     /// Check whether all nodes support a release; exit code 3 if not
+    #[command(after_help = "Examples:\n  kr feature check --to 4.1")]
     Check(check::CheckArgs),
 }
 

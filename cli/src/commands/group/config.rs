@@ -13,11 +13,13 @@ use crate::commands::prelude::*;
 pub enum ConfigCommand {
     /// Show the configs of a group
     #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr group config get billing")]
     Get(GetArgs),
     /// Set configs of a group
     Set(SetArgs),
     /// Remove overrides of a group, so that the default applies again
     #[command(alias = "rm")]
+    #[command(after_help = "Examples:\n  kr group config unset billing consumer.session.timeout.ms")]
     Unset(UnsetArgs),
 }
 

@@ -36,7 +36,7 @@ pub struct LagArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC")]
     topics: Vec<String>,
     /// Show one row per partition
-    #[arg(long)]
+    #[arg(long = "per-partition", alias = "partitions")]
     partitions: bool,
 }
 

@@ -15,7 +15,7 @@ const REPEATS_MAX: u32 = 1000;
 /// Verbs of `kr group regex`.
 #[derive(Debug, Subcommand)]
 pub enum RegexCommand {
-    /// Check whether brokers accept a topic pattern, and which topics it matches
+    /// Check whether brokers accept a topic pattern
     Check(CheckArgs),
 }
 

@@ -19,8 +19,8 @@ pub struct ListArgs {
     /// Sum up by directory, broker or topic
     #[arg(long, value_enum, default_value_t)]
     by: By,
-    /// Sort order
-    #[arg(long, value_enum, default_value_t)]
+    /// Older form of --sort-by
+    #[arg(long, value_enum, default_value_t, hide = true)]
     sort: Sort,
 }
 

@@ -14,11 +14,14 @@ use crate::commands::prelude::*;
 pub enum LogdirCommand {
     /// List log directories with their size, or sum them up by broker or topic
     #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr logdir list\n  kr logdir list --by topic --sort-by bytes:desc")]
     List(list::ListArgs),
     /// Show the replicas in log directories
+    #[command(after_help = "Examples:\n  kr logdir describe 1 --topic orders")]
     Describe(describe::DescribeArgs),
     /// Move replicas to another log directory of the same broker
     #[command(alias = "mv")]
+    #[command(after_help = "Examples:\n  kr logdir move orders-0@1:/data/disk2 --dry-run")]
     Move(move_replicas::MoveArgs),
 }
 

@@ -43,7 +43,7 @@ pub struct EvidenceArgs {
     #[arg(long, value_name = "FILES", num_args = 1..)]
     certificates: Vec<String>,
     /// Kafka release that all nodes run, such as 3.9.2
-    #[arg(long, value_name = "VERSION")]
+    #[arg(long = "release", value_name = "VERSION")]
     kafka_release: Option<Release>,
 }
 

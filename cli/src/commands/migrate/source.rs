@@ -46,7 +46,7 @@ pub struct SourceArgs {
 #[command(next_help_heading = HEADING)]
 pub struct TargetArgs {
     /// Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    #[arg(long = "target-mv", value_name = "VERSION", default_value = DEFAULT_TARGET)]
+    #[arg(long = "metadata-version", value_name = "VERSION", default_value = DEFAULT_TARGET)]
     target: String,
     /// Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay
     /// encrypted

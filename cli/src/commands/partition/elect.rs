@@ -39,7 +39,7 @@ pub struct ElectArgs {
     #[arg(long, alias = "all-topic-partitions", conflicts_with_all = ["partition_names", "topics", "partitions"])]
     all: bool,
     /// Read partitions from a file in the format of kafka-leader-election; `-` is standard input
-    #[arg(long, alias = "path-to-json-file", value_name = "FILE", conflicts_with = "all")]
+    #[arg(long = "file", alias = "path-to-json-file", value_name = "FILE", conflicts_with = "all")]
     from_file: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,

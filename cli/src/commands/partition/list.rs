@@ -23,7 +23,7 @@ pub struct ListArgs {
     #[command(flatten)]
     topics: TopicSelection,
     /// Include partitions of Kafka's internal topics
-    #[arg(long)]
+    #[arg(long = "include-internal")]
     internal: bool,
     /// Only show partitions that this broker leads
     #[arg(long, value_name = "ID")]

@@ -19,7 +19,7 @@ pub struct PartitionSelection {
     #[arg(short = 't', long = "topic", value_name = "TOPIC")]
     topics: Vec<String>,
     /// Select only these partitions of the topics, such as 0,2,4-7
-    #[arg(short = 'p', long = "partitions", value_name = "PARTITIONS", requires = "topics")]
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", requires = "topics")]
     partitions: Option<PartitionSet>,
 }
 

@@ -93,10 +93,10 @@ pub struct ProduceArgs {
     #[arg(long, value_enum, default_value_t, value_name = "REPLICAS")]
     acks: AcksArg,
     /// Write all records in one transaction with this transactional id
-    #[arg(long, value_name = "ID", conflicts_with = "acks")]
+    #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks")]
     txn: Option<String>,
     /// Time after which the broker aborts the transaction
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "1m", requires = "txn")]
+    #[arg(long = "transaction-timeout", value_name = "DURATION", value_parser = parse_duration, default_value = "1m", requires = "txn")]
     txn_timeout: Duration,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]

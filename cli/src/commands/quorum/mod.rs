@@ -15,14 +15,17 @@ use crate::commands::prelude::*;
 pub enum QuorumCommand {
     /// Show the leader, voters and observers with their lag
     #[command(alias = "describe")]
+    #[command(after_help = "Examples:\n  kr quorum status")]
     Status,
     /// List all replicas of the metadata log, one per row
+    #[command(after_help = "Examples:\n  kr quorum replication --watch")]
     Replication,
     /// Promote an observer controller to voter
     #[command(alias = "add-controller")]
     Add(add::AddArgs),
     /// Remove a voter from the quorum
     #[command(aliases = ["rm", "remove-controller"])]
+    #[command(after_help = "Examples:\n  kr quorum remove 3 --dry-run")]
     Remove(remove::RemoveArgs),
 }
 

@@ -12,7 +12,7 @@ pub struct RemoveArgs {
     #[arg(value_name = "ID")]
     controller: i32,
     /// Remove the voter even if the remaining voters have no majority right now
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "unsafe-majority")]
     unsafe_majority: bool,
     /// Also remove its registration as a controller (Kafka 4.4)
     #[arg(long)]

@@ -14,11 +14,16 @@ pub enum QuotaCommand {
     #[command(aliases = ["ls", "get"])]
     List(list::ListArgs),
     /// Show the quotas set for one user, client id or address
+    #[command(after_help = "Examples:\n  kr quota describe --user audit")]
     Describe(list::DescribeArgs),
     /// Set quotas
     Set(change::SetArgs),
     /// Remove quotas
     #[command(aliases = ["rm", "delete"])]
+    #[command(after_help = "\
+Examples:
+  kr quota unset --user audit producer_byte_rate
+  kr quota unset --user audit --all")]
     Unset(change::UnsetArgs),
     /// Show the quotas that apply to a client
     Effective(effective::EffectiveArgs),

@@ -21,13 +21,16 @@ pub enum ReassignCommand {
     #[command(subcommand)]
     Plan(plan::PlanCommand),
     /// Show the changes and the progress of a plan
+    #[command(after_help = "Examples:\n  kr reassign show plan.json")]
     Show(show::ShowArgs),
     /// Execute a plan
     Run(run::RunArgs),
     /// Show running reassignments
     #[command(aliases = ["list", "ls"])]
+    #[command(after_help = "Examples:\n  kr reassign status --watch")]
     Status,
     /// Cancel reassignments; partitions return to their previous replicas
+    #[command(after_help = "Examples:\n  kr reassign cancel plan.json\n  kr reassign cancel --all --dry-run")]
     Cancel(cancel::CancelArgs),
 }
 

@@ -75,7 +75,7 @@ pub enum PlanCommand {
 #[derive(Debug, Args)]
 pub struct PlanOptions {
     /// Only plan for these topics
-    #[arg(short = 't', long, value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',')]
     topics: Vec<String>,
     /// Balance the number of replicas, or their bytes
     #[arg(long, value_enum, default_value_t)]

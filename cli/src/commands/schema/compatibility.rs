@@ -28,11 +28,13 @@ const DEFAULT: &str = "(default)";
 pub enum CompatibilityCommand {
     /// Show the level of a subject, or the default of the registry
     #[command(alias = "show")]
+    #[command(after_help = "Examples:\n  kr schema compatibility get orders-value")]
     Get(GetArgs),
     /// Set the level of a subject, or the default of the registry
     Set(SetArgs),
     /// Let a subject use the default of the registry again
     #[command(aliases = ["rm", "delete"])]
+    #[command(after_help = "Examples:\n  kr schema compatibility unset orders-value")]
     Unset(UnsetArgs),
 }
 

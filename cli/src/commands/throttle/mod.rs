@@ -17,9 +17,11 @@ use crate::commands::prelude::*;
 pub enum ThrottleCommand {
     /// List replication throttles
     #[command(alias = "ls")]
+    #[command(after_help = "Examples:\n  kr throttle list\n  kr throttle list --stale")]
     List(list::ListArgs),
     /// Remove replication throttles
     #[command(alias = "rm")]
+    #[command(after_help = "Examples:\n  kr throttle clear --stale")]
     Clear(clear::ClearArgs),
 }
 

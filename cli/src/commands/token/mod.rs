@@ -14,14 +14,18 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
     /// Create a token; requires a connection with SASL or a client certificate
+    #[command(after_help = "Examples:\n  kr token create --max-lifetime 1d")]
     Create(create::CreateArgs),
     /// List tokens
     #[command(aliases = ["ls", "describe", "get"])]
+    #[command(after_help = "Examples:\n  kr token list --owner User:alice")]
     List(list::ListArgs),
     /// Extend the lifetime of tokens
+    #[command(after_help = "Examples:\n  kr token renew TOKEN-ID --period 12h")]
     Renew(expiry::RenewArgs),
     /// Expire tokens now or later
     #[command(aliases = ["rm", "delete"])]
+    #[command(after_help = "Examples:\n  kr token expire TOKEN-ID")]
     Expire(expiry::ExpireArgs),
 }
 

@@ -35,7 +35,7 @@ pub struct ListArgs {
     #[arg(long, requires = "name")]
     prefix: bool,
     /// Include Kafka's internal topics
-    #[arg(long)]
+    #[arg(long = "include-internal")]
     internal: bool,
     /// Also show the size on disk, of the leaders and of all replicas
     #[arg(long)]

@@ -29,7 +29,7 @@ pub struct OffsetsArgs {
     #[arg(allow_hyphen_values = true, alias = "time")]
     at: Vec<String>,
     /// Only show these partitions, such as 0,2,4-7
-    #[arg(short = 'p', long = "partitions", value_name = "PARTITIONS")]
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
 }
 

@@ -24,7 +24,7 @@ pub struct ProducersArgs {
     #[command(flatten)]
     topics: TopicSelection,
     /// Only show these partitions, such as 0,2,4-7
-    #[arg(short = 'p', long = "partitions", value_name = "PARTITIONS")]
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
     /// Ask this broker instead of the partition leaders
     #[arg(long, value_name = "ID")]

@@ -24,7 +24,7 @@ pub struct AbortArgs {
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
     start_offset: i64,
     /// Abort the transaction even if its coordinator is going to end it, or may be
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "even-alive")]
     even_alive: bool,
     #[command(flatten)]
     change: ChangeArgs,

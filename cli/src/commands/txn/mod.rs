@@ -17,8 +17,10 @@ pub enum TxnCommand {
     List(list::ListArgs),
     /// Show the state of transactions
     #[command(alias = "get")]
+    #[command(after_help = "Examples:\n  kr txn describe payments-1")]
     Describe(describe::DescribeArgs),
     /// List the active producers of a partition
+    #[command(hide = true)]
     Producers(producers::ProducersArgs),
     /// Find hanging transactions, which no coordinator will end
     #[command(aliases = ["hanging", "find-hanging"])]

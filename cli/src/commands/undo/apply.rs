@@ -28,7 +28,7 @@ pub struct ApplyArgs {
     /// Id of the change or its first characters, or `last`
     id: String,
     /// Undo the change even if someone has changed the same thing since
-    #[arg(long)]
+    #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
     #[command(flatten)]
     change: ChangeArgs,

@@ -26,10 +26,13 @@ use crate::commands::prelude::*;
 pub enum UndoCommand {
     /// List the changes that can be undone
     #[command(alias = "ls")]
+    #[command(hide = true)]
     List,
     /// Show what undoing a change would do
+    #[command(after_help = "Examples:\n  kr undo show last")]
     Show(apply::ShowArgs),
     /// Undo a change
+    #[command(after_help = "Examples:\n  kr undo apply last\n  kr undo apply last --dry-run")]
     Apply(apply::ApplyArgs),
 }
 

@@ -5,6 +5,14 @@ use kr_client::admin::{ScramCredential, UserResults};
 use super::row::UserRow;
 use crate::commands::prelude::*;
 
+/// Arguments of `kr user list`.
+#[derive(Debug, Args)]
+pub struct ListArgs {
+    /// Only show these users, without `User:`
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
+}
+
 /// Arguments of `kr user describe`.
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
@@ -19,8 +27,9 @@ published_as! { UserRow:
 }
 
 /// Runs `kr user list`.
-pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
-    let users = context.client().await?.describe_users(None).await?;
+pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let names = (!args.names.is_empty()).then_some(args.names.as_slice());
+    let users = context.client().await?.describe_users(names).await?;
     context.show(&report::<UserListRow>(users))
 }
 

@@ -16,15 +16,18 @@ use crate::commands::prelude::*;
 pub enum UserCommand {
     /// List users with SCRAM credentials
     #[command(alias = "ls")]
-    List,
+    #[command(after_help = "Examples:\n  kr user list\n  kr user list alice")]
+    List(list::ListArgs),
     /// Show the SCRAM credentials of users
     #[command(alias = "get")]
+    #[command(hide = true)]
     Describe(list::DescribeArgs),
     /// Set the password of a user
     #[command(aliases = ["add", "create"])]
     Set(set::SetArgs),
     /// Delete SCRAM credentials of users
     #[command(alias = "rm")]
+    #[command(after_help = "Examples:\n  kr user delete alice")]
     Delete(delete::DeleteArgs),
 }
 
@@ -51,7 +54,7 @@ impl From<Mechanism> for ScramMechanism {
 /// Runs a subcommand of `kr user`.
 pub async fn run(command: UserCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
-        UserCommand::List => list::run(context).await,
+        UserCommand::List(args) => list::run(&args, context).await,
         UserCommand::Describe(args) => list::describe(&args, context).await,
         UserCommand::Set(args) => set::run(&args, context).await,
         UserCommand::Delete(args) => delete::run(&args, context).await,

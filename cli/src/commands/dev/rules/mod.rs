@@ -14,6 +14,7 @@ pub enum RuleCommand {
     /// Add a rule that fails, delays, throttles or drops the selected requests
     Add(Box<add::AddRuleArgs>),
     /// List the rules with their hits
+    #[command(after_help = "Examples:\n  kr dev fault list")]
     List(list::ListRulesArgs),
     /// Wait until rules have fired; exits with 3 if they do not
     Wait(wait::WaitForHitsArgs),

@@ -24,9 +24,11 @@ pub enum ConfigCommand {
     #[command(aliases = ["delete", "rm"])]
     Unset(change::UnsetArgs),
     /// Add items to list configs: TOPIC.. KEY=ITEM,..
+    #[command(after_help = "Examples:\n  kr topic config append orders cleanup.policy=compact")]
     Append(change::PairArgs),
     /// Remove items from list configs: TOPIC.. KEY=ITEM,..
     #[command(alias = "remove")]
+    #[command(after_help = "Examples:\n  kr topic config subtract orders cleanup.policy=delete")]
     Subtract(change::PairArgs),
     /// Compare the configs of a topic with the defaults or another topic
     Diff(diff::DiffArgs),

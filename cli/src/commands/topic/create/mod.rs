@@ -53,7 +53,7 @@ pub struct CreateArgs {
     like: Option<String>,
     /// Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster
     /// file; or the output of `kr topic describe`
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
+    #[arg(long = "file", value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
     from_file: Option<String>,
     /// Succeed if the topic already exists, even with other settings
     #[arg(long)]

@@ -40,10 +40,10 @@ pub struct TrimArgs {
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, required_unless_present = "from_file")]
     to: Option<String>,
     /// Only trim these partitions, such as 0,2,4-7
-    #[arg(short = 'p', long = "partitions", value_name = "PARTITIONS")]
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
     /// Read partitions and offsets from a JSON file of kafka-delete-records
-    #[arg(long, value_name = "FILE", alias = "offset-json-file", conflicts_with_all = ["to", "partitions"])]
+    #[arg(long = "file", value_name = "FILE", alias = "offset-json-file", conflicts_with_all = ["to", "partitions"])]
     from_file: Option<String>,
     /// Allow Kafka's internal topics
     #[arg(long)]
