@@ -1,6 +1,6 @@
-//! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, is planned ("later"), or is
-//! omitted for a reason ("no"). `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1` updates it. The
-//! options are those in the `--help` of the tools of Kafka 4.3.1, and those announced for 4.4
+//! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, or is not supported ("no") with
+//! a reason or an alternative. `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1`
+//! updates it. The options are those in the `--help` of the tools of Kafka 4.3.1, and those announced for 4.4
 //! (`tests/data/apache-flags.tsv`).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +36,7 @@ fn every_option_of_apache_kafkas_tools_has_a_row() {
 }
 
 #[test]
-fn every_row_has_a_valid_command_or_is_planned_or_omitted() {
+fn every_row_has_a_valid_command_or_a_reason() {
     let mut command = tree::command();
     command.build();
     let wrong: BTreeSet<String> = rows()
@@ -44,8 +44,8 @@ fn every_row_has_a_valid_command_or_is_planned_or_omitted() {
         .filter_map(|(tool, flag, equivalent)| {
             let why = match equivalent.split_once(' ') {
                 Some(("kr", rest)) => missing(&command, rest)?,
-                Some(("later:" | "no:", reason)) if !reason.trim().is_empty() => return None,
-                _ => "is neither a command, a later nor a reason".to_owned(),
+                Some(("no:", reason)) if !reason.trim().is_empty() => return None,
+                _ => "is neither a command nor a reason".to_owned(),
             };
             Some(format!("{tool} {flag}: {equivalent}: {why}"))
         })
@@ -77,31 +77,49 @@ fn missing(root: &Command, line: &str) -> Option<String> {
     None
 }
 
-#[test]
-fn table_is_up_to_date() {
-    let mut tools: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
-    for (tool, flag, equivalent) in rows() {
-        tools.entry(tool).or_default().push((flag, equivalent));
-    }
-    let count = |prefix: &str| {
-        tools.values().flatten().filter(|(_, equivalent)| equivalent.starts_with(prefix)).count()
-    };
-    let mut text = format!(
-        "# Apache Kafka's tools and `kr`\n\n\
-         The `kr` command for each flag of Apache Kafka's tools: {} flags have one, {} are planned, and {} are not supported\n\
-         for the given reason. `.ci/refresh` generates this page from `parity.tsv`.\n",
-        count("kr "),
-        count("later:"),
-        count("no:")
-    );
-    for (tool, flags) in &tools {
-        text.push_str(&format!("\n## {tool}\n\n| flag | in `kr` |\n|---|---|\n"));
-        for (flag, equivalent) in flags {
-            let equivalent =
-                if equivalent.starts_with("kr ") { format!("`{equivalent}`") } else { equivalent.clone() };
-            text.push_str(&format!("| `{flag}` | {equivalent} |\n"));
+/// Returns the text of the page. Flags that `kr` has as global options are named once, not for each tool.
+fn page() -> String {
+    let rows = rows();
+    let supported = rows.iter().filter(|(_, _, equivalent)| equivalent.starts_with("kr ")).count();
+    let mut global: BTreeSet<String> = BTreeSet::new();
+    // For each tool, the equivalents with their flags.
+    let mut tools: BTreeMap<&str, Vec<(&str, Vec<String>)>> = BTreeMap::new();
+    for (tool, flag, equivalent) in &rows {
+        let quoted = format!("`{flag}`");
+        if equivalent.strip_prefix("kr ") == Some(flag) {
+            global.insert(quoted);
+            continue;
+        }
+        let lines = tools.entry(tool).or_default();
+        match lines.iter_mut().find(|(other, _)| other == equivalent) {
+            Some((_, flags)) => flags.push(quoted),
+            None => lines.push((equivalent, vec![quoted])),
         }
     }
+    let mut text = format!(
+        "# Apache Kafka's tools and `kr`\n\n\
+         The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported.\n\
+         `.ci/refresh` generates this page from `parity.tsv`.\n\n\
+         Unless a table lists them, these flags are the same in `kr`:\n{}.\n",
+        rows.len() - supported,
+        Vec::from_iter(global).join(", ")
+    );
+    for (tool, lines) in &tools {
+        text.push_str(&format!("\n## {tool}\n\n| flag | in `kr` |\n|---|---|\n"));
+        for (equivalent, flags) in lines {
+            let equivalent = match equivalent.strip_prefix("no: ") {
+                Some(reason) => format!("not supported: {reason}"),
+                None => format!("`{equivalent}`"),
+            };
+            text.push_str(&format!("| {} | {equivalent} |\n", flags.join(", ")));
+        }
+    }
+    text
+}
+
+#[test]
+fn table_is_up_to_date() {
+    let text = page();
     let file = root().join("docs/reference/parity.md");
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(&file, &text).unwrap();
