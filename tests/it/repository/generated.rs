@@ -98,7 +98,7 @@ fn page(headers: &[Header]) -> String {
             ("KIPs", &header.kips),
             ("Left out", &header.left_out),
         ];
-        for (name, text) in items {
+        for (name, text) in items.into_iter().filter(|(_, text)| *text != "nothing") {
             line(&mut page, format_args!("- {name}: {text}"));
         }
     }
@@ -129,7 +129,8 @@ fn headers() -> Vec<Header> {
 
 fn header(path: &str, text: &str) -> Option<Header> {
     let comment: Vec<&str> = text.lines().map_while(|line| line.strip_prefix("//!")).map(str::trim).collect();
-    let title = comment.first()?.trim_end_matches('.').to_owned();
+    let first_paragraph = comment.split(|line| line.is_empty()).next()?;
+    let title = first_paragraph.join(" ").trim_end_matches('.').to_owned();
     let field = |name: &str| {
         let mut lines = comment.iter().skip_while(|line| !line.starts_with(name));
         let first = lines.next()?.strip_prefix(name)?.trim();

@@ -4,7 +4,7 @@
 //! behaviours: all users or the requested ones; RESOURCE_NOT_FOUND for a user without credentials, DUPLICATE_RESOURCE
 //! for a user that is requested twice
 //! kips: 554
-//! left out: authentication: credentials are stored, but not used
+//! left out: nothing
 
 use std::collections::BTreeMap;
 
