@@ -24,6 +24,7 @@ mod output_schema;
 pub mod plan;
 pub mod progress;
 pub mod schemas;
+mod severity;
 mod signals;
 pub mod sizes;
 pub mod spans;

@@ -7,7 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kr_client::options::Secret;
-use kr_migrate::checks::{Facts, Severity, Step, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{self, ConfigOptions};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;

@@ -79,6 +79,16 @@ fn findings_below_the_limit_do_not_fail() {
 }
 
 #[test]
+fn fail_on_accepts_the_spellings_of_both_doctor_and_migrate() {
+    for (spellings, code) in [("info information i warning warn w", 3), ("error e blocker b", 0)] {
+        for spelling in spellings.split(' ') {
+            let ran = migrate("check", "neglected", &["--only", "T07", "--fail-on", spelling]);
+            assert_eq!(ran.code, code, "{spelling}: {}", ran.page());
+        }
+    }
+}
+
+#[test]
 fn checks_without_input_are_reported() {
     let ran = migrate("check", "tokens", &["--only", "V03"]);
     assert_eq!(ran.code, 0, "{}", ran.page());

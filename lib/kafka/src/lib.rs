@@ -1,8 +1,9 @@
-//! Kafka's security rules that both the broker and the commands need, so that they cannot disagree.
+//! Facts and rules of Apache Kafka that several parts of the program need, so that they cannot disagree.
 //!
 //! The crate is pure: it has no I/O, no clock and no source of randomness.
 
 pub mod acl;
+pub mod finding;
 pub mod jaas;
 pub mod quota;
 pub mod scram;

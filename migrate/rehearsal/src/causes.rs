@@ -1,6 +1,7 @@
 //! Findings that explain why a step of a rehearsal failed.
 
-use kr_migrate::checks::{Finding, Severity, Step, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Finding, Step, Verdict};
 
 /// Returns the findings behind a failure in `step`, also waived ones: those whose subject Kafka's `messages` mention, or
 /// else the blockers up to this step.
@@ -13,7 +14,7 @@ pub(crate) fn causes<'a>(verdict: &'a Verdict, step: Step, messages: &[&str]) ->
         return mentioned;
     }
     serious()
-        .filter(|finding| finding.severity() == Severity::Blocker && finding.check.step <= step)
+        .filter(|finding| finding.severity() == Severity::Blocker && finding.check.rule.step <= step)
         .collect()
 }
 

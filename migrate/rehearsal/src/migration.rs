@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kr_migrate::checks::{Finding, Severity, Step, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Finding, Step, Verdict};
 use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;

@@ -1,43 +1,17 @@
-//! A check, its observations, their severity, and the waivers that accept them.
+//! The rule of a check, the step that it belongs to, and the waivers that accept its findings.
 
-use clap::ValueEnum;
 use glob::Pattern;
+use kr_kafka::finding::{self, Symptom};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{Facts, Input};
 
-/// Severity of a finding.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, ValueEnum,
-)]
-#[serde(rename_all = "lowercase")]
-pub enum Severity {
-    /// Worth knowing, not a problem
-    #[value(alias = "i")]
-    Information,
-    /// May cause problems
-    #[value(alias = "w")]
-    Warning,
-    /// Very likely causes problems
-    #[value(alias = "e")]
-    Error,
-    /// Makes the migration fail or loses metadata
-    #[value(alias = "b")]
-    Blocker,
-}
+/// Check for an obstacle to the migration.
+pub type Check = finding::Check<Rule>;
 
-impl Severity {
-    /// Name of the severity.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Information => "information",
-            Self::Warning => "warning",
-            Self::Error => "error",
-            Self::Blocker => "blocker",
-        }
-    }
-}
+/// Obstacle to the migration.
+pub type Finding = finding::Finding<Rule>;
 
 /// Step of a migration that a check belongs to, with the name of release 0.1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -71,50 +45,16 @@ impl Step {
     }
 }
 
-/// A check.
-pub struct Check {
-    /// Letter of its group and number.
-    pub id: &'static str,
-    /// Default severity.
-    pub severity: Severity,
-    /// Title of its findings.
-    pub title: &'static str,
+/// Input and evaluation of a check.
+#[derive(Clone)]
+pub struct Rule {
     /// The step before which the check must pass.
     pub step: Step,
     /// Required input.
     pub needs: &'static [Input],
-    /// Suggested fix.
-    pub fix: &'static str,
     /// Reference: an issue, a KIP or a class of Kafka.
     pub reference: &'static str,
     pub(super) judge: fn(&Facts<'_>) -> Vec<Symptom>,
-}
-
-/// Observation of a check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Symptom {
-    /// Path, topic, broker or key.
-    pub subject: String,
-    /// The value that was read. Never a secret.
-    pub evidence: String,
-    /// Severity, if it differs from the default.
-    pub severity: Option<Severity>,
-    /// Remedy, if this cause needs another one than the default.
-    pub fix: Option<&'static str>,
-}
-
-impl Symptom {
-    pub(super) fn of(subject: impl Into<String>, evidence: impl Into<String>) -> Self {
-        Self { subject: subject.into(), evidence: evidence.into(), severity: None, fix: None }
-    }
-
-    pub(super) fn at(self, severity: Severity) -> Self {
-        Self { severity: Some(severity), ..self }
-    }
-
-    pub(super) fn with_fix(self, fix: &'static str) -> Self {
-        Self { fix: Some(fix), ..self }
-    }
 }
 
 /// Result of a check.
@@ -126,7 +66,7 @@ pub enum Answer {
     Missing(Vec<Input>),
 }
 
-impl Check {
+impl Rule {
     /// Runs the check.
     pub fn run(&self, facts: &Facts<'_>) -> Answer {
         let missing: Vec<Input> = self.needs.iter().copied().filter(|input| !facts.has(*input)).collect();

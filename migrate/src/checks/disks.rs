@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, releases, some};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::phase::LogFacts;
 use crate::release::Release;
 use crate::source::disks::{Disk, PartitionDir, Use, is_tmp_executable};
@@ -19,91 +21,99 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q04",
         severity: Blocker,
         title: "the controllers were formatted for another cluster",
-        step: Controllers,
-        needs: &[Input::ZooKeeper, Input::DisksOrControllers],
         fix: "format them again with the cluster id in /cluster/id",
-        reference: "kafka-storage format",
-        judge: other_cluster,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ZooKeeper, Input::DisksOrControllers],
+            reference: "kafka-storage format",
+            judge: other_cluster,
+        },
     },
     Check {
         id: "B08",
         severity: Error,
         title: "a log directory is offline: its failure stops a migrating broker",
-        step: Migrate,
-        needs: &[Input::Nodes],
         fix: "repair or replace the disk first",
-        reference: "KAFKA-16431, KAFKA-16195",
-        judge: offline,
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::Nodes],
+            reference: "KAFKA-16431, KAFKA-16195",
+            judge: offline,
+        },
     },
     Check {
         id: "B24",
         severity: Warning,
         title: "/tmp is mounted with noexec, but compression libraries run code from there",
-        step: Prepare,
-        needs: &[Input::Mounts],
         fix: "set -DZstdTempFolder and -Dorg.xerial.snappy.tempdir to a directory without noexec",
-        reference: "zstd-jni, snappy-java",
-        judge: no_exec,
+        rule: Rule {
+            step: Prepare,
+            needs: &[Input::Mounts],
+            reference: "zstd-jni, snappy-java",
+            judge: no_exec,
+        },
     },
     Check {
         id: "F01",
         severity: Blocker,
         title: "logs without a topic id: the migration of the broker fails on them",
-        step: Migrate,
-        needs: &[Input::Disks],
         fix: "restart with inter.broker.protocol.version 2.8 or newer, and remove unused directories",
-        reference: "KAFKA-16814",
-        judge: no_id,
+        rule: Rule { step: Migrate, needs: &[Input::Disks], reference: "KAFKA-16814", judge: no_id },
     },
     Check {
         id: "F02",
         severity: Blocker,
         title: "logs of an older topic with the same name: they would be renamed",
-        step: Migrate,
-        needs: &[Input::ZooKeeper, Input::Disks],
         fix: "stop the broker and remove the old copy",
-        reference: "KAFKA-16180, KAFKA-14616",
-        judge: other_id,
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::ZooKeeper, Input::Disks],
+            reference: "KAFKA-16180, KAFKA-14616",
+            judge: other_id,
+        },
     },
     Check {
         id: "F03",
         severity: Warning,
         title: "logs of partitions that are not assigned to the broker: they become stray logs",
-        step: Migrate,
-        needs: &[Input::ZooKeeper, Input::DisksOrNodes],
         fix: "check that no one needs them",
-        reference: "KAFKA-15605",
-        judge: unassigned,
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::ZooKeeper, Input::DisksOrNodes],
+            reference: "KAFKA-15605",
+            judge: unassigned,
+        },
     },
     Check {
         id: "F04",
         severity: Error,
         title: "meta.properties is missing or belongs to another broker",
-        step: Migrate,
-        needs: &[Input::Disks],
         fix: "restore it; never format a broker's storage",
-        reference: "BrokerMetadataCheckpoint",
-        judge: meta,
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::Disks],
+            reference: "BrokerMetadataCheckpoint",
+            judge: meta,
+        },
     },
     Check {
         id: "F05",
         severity: Warning,
         title: "metadata log left over from an earlier attempt",
-        step: Migrate,
-        needs: &[Input::Disks],
         fix: "delete __cluster_metadata-0 while the broker is stopped",
-        reference: "KAFKA-16463",
-        judge: old_log,
+        rule: Rule { step: Migrate, needs: &[Input::Disks], reference: "KAFKA-16463", judge: old_log },
     },
     Check {
         id: "F06",
         severity: Warning,
         title: "logs that are being moved or deleted, or were renamed as stray",
-        step: Kraft,
-        needs: &[Input::DisksOrNodes],
         fix: "let moves between directories finish, and remove unused stray logs",
-        reference: "KAFKA-16082, KAFKA-16297",
-        judge: transient_logs,
+        rule: Rule {
+            step: Kraft,
+            needs: &[Input::DisksOrNodes],
+            reference: "KAFKA-16082, KAFKA-16297",
+            judge: transient_logs,
+        },
     },
 ];
 

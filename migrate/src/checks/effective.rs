@@ -4,7 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, registered, some};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
     ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, main_synonym,
@@ -28,71 +30,85 @@ pub(super) const CHECKS: &[Check] = &[
         id: "B25",
         severity: Blocker,
         title: "dynamic listener configurations, which KRaft does not support",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: COPY_TO_FILE,
-        reference: "DynamicListenerConfig",
-        judge: dynamic_listeners,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "DynamicListenerConfig",
+            judge: dynamic_listeners,
+        },
     },
     Check {
         id: "B28",
         severity: Blocker,
         title: "security settings that are only in ZooKeeper: in KRaft mode, listeners start from the file alone",
-        step: Step::Kraft,
-        needs: &[Input::ZooKeeper],
         fix: COPY_TO_FILE,
-        reference: "BrokerServer, SocketServer",
-        judge: listener_security,
+        rule: Rule {
+            step: Step::Kraft,
+            needs: &[Input::ZooKeeper],
+            reference: "BrokerServer, SocketServer",
+            judge: listener_security,
+        },
     },
     Check {
         id: "B29",
         severity: Blocker,
         title: "dynamic configurations that KRaft rejects, together with all others of the node",
-        step: Step::Kraft,
-        needs: &[Input::ZooKeeper],
         fix: COPY_TO_FILE,
-        reference: "DynamicBrokerConfig",
-        judge: rejected_settings,
+        rule: Rule {
+            step: Step::Kraft,
+            needs: &[Input::ZooKeeper],
+            reference: "DynamicBrokerConfig",
+            judge: rejected_settings,
+        },
     },
     Check {
         id: "B30",
         severity: Blocker,
         title: "settings with which a node does not start",
-        step: Step::Prepare,
-        needs: &[Input::Properties],
         fix: "correct them in the file",
-        reference: "KafkaConfig, ChannelBuilders",
-        judge: invalid_files,
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "KafkaConfig, ChannelBuilders",
+            judge: invalid_files,
+        },
     },
     Check {
         id: "B33",
         severity: Error,
         title: "a broker's files for ZooKeeper mode and for KRaft mode give it different settings",
-        step: Step::Kraft,
-        needs: &[Input::Properties],
         fix: "use the same values in both; change settings before or after the migration",
-        reference: "KafkaConfig",
-        judge: changed_files,
+        rule: Rule {
+            step: Step::Kraft,
+            needs: &[Input::Properties],
+            reference: "KafkaConfig",
+            judge: changed_files,
+        },
     },
     Check {
         id: "C15",
         severity: Warning,
         title: "invalid configuration values of brokers: brokers ignore them in both modes",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "correct or delete them",
-        reference: "DynamicBrokerConfig",
-        judge: ignored_settings,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "DynamicBrokerConfig",
+            judge: ignored_settings,
+        },
     },
     Check {
         id: "B34",
         severity: Error,
         title: "connection limits for hosts that do not resolve",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeperOrProperties],
         fix: "remove the host from max.connections.per.ip.overrides, or make it resolve on every node",
-        reference: "ConnectionQuotas",
-        judge: unresolved_hosts,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeperOrProperties],
+            reference: "ConnectionQuotas",
+            judge: unresolved_hosts,
+        },
     },
 ];
 

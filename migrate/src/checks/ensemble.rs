@@ -1,6 +1,8 @@
 //! Checks of the status that ZooKeeper servers report: releases, health and sessions.
 
-use super::{Check, Facts, Input, Severity, Step, Symptom};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step};
 use crate::source::zk_servers::ZkServer;
 
 /// Average latency in milliseconds above which a server counts as slow.
@@ -16,21 +18,20 @@ pub(super) const CHECKS: &[Check] = &[
         id: "V07",
         severity: Severity::Warning,
         title: "outdated ZooKeeper servers",
-        step: Step::Prepare,
-        needs: &[Input::ZkServers],
         fix: "upgrade ZooKeeper to 3.8",
-        reference: "KIP-902",
-        judge: old,
+        rule: Rule { step: Step::Prepare, needs: &[Input::ZkServers], reference: "KIP-902", judge: old },
     },
     Check {
         id: "O02",
         severity: Severity::Error,
         title: "the ensemble is unhealthy or cannot tolerate a failure",
-        step: Step::Controllers,
-        needs: &[Input::ZkServers],
         fix: "repair it first: the migration needs ZooKeeper until the end",
-        reference: "mntr",
-        judge: unhealthy,
+        rule: Rule {
+            step: Step::Controllers,
+            needs: &[Input::ZkServers],
+            reference: "mntr",
+            judge: unhealthy,
+        },
     },
 ];
 

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::jaas;
+use kr_kafka::finding::{Severity, Symptom};
 
 use super::effective::configured_nodes;
 use super::properties::{migrating_controllers, resolved};
-use super::{Check, Facts, Input, Severity, Step, Symptom, some};
+use super::{Check, Facts, Input, Rule, Step, some};
 use crate::source::properties::{Properties, has_placeholder, login_key};
 
 /// Permissions to read and to write a node.
@@ -20,61 +21,73 @@ pub(super) const CHECKS: &[Check] = &[
         id: "B06",
         severity: Blocker,
         title: "controllers cannot authenticate to brokers",
-        step: Controllers,
-        needs: &[Input::ControllerProperties],
         fix: "copy the client settings of the inter-broker listener to the controllers",
-        reference: "confluentinc/confluent-kubernetes-examples#386",
-        judge: no_credentials,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ControllerProperties],
+            reference: "confluentinc/confluent-kubernetes-examples#386",
+            judge: no_credentials,
+        },
     },
     Check {
         id: "S01",
         severity: Blocker,
         title: "brokers are not super users on controllers: they cannot register before ACLs exist",
-        step: Controllers,
-        needs: &[Input::ControllerProperties],
         fix: "add the brokers' principal to the controllers' super.users",
-        reference: "StandardAuthorizer",
-        judge: brokers_refused,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ControllerProperties],
+            reference: "StandardAuthorizer",
+            judge: brokers_refused,
+        },
     },
     Check {
         id: "S02",
         severity: Blocker,
         title: "controllers are not super users on brokers: their requests are rejected",
-        step: Controllers,
-        needs: &[Input::ControllerProperties],
         fix: "add the controllers' principal to the brokers' super.users",
-        reference: "AclAuthorizer",
-        judge: controllers_refused,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ControllerProperties],
+            reference: "AclAuthorizer",
+            judge: controllers_refused,
+        },
     },
     Check {
         id: "S03",
         severity: Blocker,
         title: "no identity has access to all nodes: controllers would be rejected",
-        step: Controllers,
-        needs: &[Input::ZooKeeper],
         fix: "let controllers use the brokers' identity, and give it access to the missing nodes",
-        reference: "zookeeper.set.acl",
-        judge: unreachable_nodes,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ZooKeeper],
+            reference: "zookeeper.set.acl",
+            judge: unreachable_nodes,
+        },
     },
     Check {
         id: "S05",
         severity: Warning,
         title: "ZooKeeper treats each host as a different identity",
-        step: Controllers,
-        needs: &[Input::ZooKeeper],
         fix: "set kerberos.removeHostFromPrincipal=true and kerberos.removeRealmFromPrincipal=true on ZooKeeper",
-        reference: "ZooKeeper's SASL authentication",
-        judge: identities_of_hosts,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ZooKeeper],
+            reference: "ZooKeeper's SASL authentication",
+            judge: identities_of_hosts,
+        },
     },
     Check {
         id: "S08",
         severity: Warning,
         title: "certificates of controllers do not allow client authentication, or lack host names",
-        step: Controllers,
-        needs: &[Input::Certificates],
         fix: "reissue them with client authentication and all host names",
-        reference: "ssl.endpoint.identification.algorithm",
-        judge: certificates,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::Certificates],
+            reference: "ssl.endpoint.identification.algorithm",
+            judge: certificates,
+        },
     },
 ];
 

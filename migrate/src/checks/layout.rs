@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, is_copied};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, is_copied};
 use crate::convert::{MAX_STRING_BYTES, Outcome, Settings, convert, sync_problems};
 use crate::model::{Effect, UnknownNode};
 
@@ -12,42 +14,45 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q18",
         severity: Severity::Blocker,
         title: "nodes that keep a restarted broker from starting or from becoming the controller",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "delete the node",
-        reference: "KafkaServer, KafkaController",
-        judge: startup,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "KafkaServer, KafkaController",
+            judge: startup,
+        },
     },
     Check {
         id: "C16",
         severity: Severity::Blocker,
         title: "nodes that controllers fail to delete, read or write after the copy: brokers stay without a controller",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "save the content of the node, then delete it with its children; a controller that is stuck continues at \
             its next retry",
-        reference: "KRaftMigrationZkWriter, handleSnapshot",
-        judge: synchronization,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "KRaftMigrationZkWriter, handleSnapshot",
+            judge: synchronization,
+        },
     },
     Check {
         id: "C17",
         severity: Severity::Warning,
         title: "nodes that are not part of Kafka's layout in ZooKeeper",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "find out who wrote the node, then move or delete it",
-        reference: "ZkData",
-        judge: unknown,
+        rule: Rule { step: Step::Migrate, needs: &[Input::ZooKeeper], reference: "ZkData", judge: unknown },
     },
     Check {
         id: "C18",
         severity: Severity::Blocker,
         title: "names or entries that are too large for the metadata log: the copy aborts",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "shorten or delete the entry",
-        reference: "MetadataRecordSerde, BatchAccumulator",
-        judge: too_large,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "MetadataRecordSerde, BatchAccumulator",
+            judge: too_large,
+        },
     },
 ];
 

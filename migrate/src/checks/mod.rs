@@ -25,11 +25,11 @@ mod topics;
 mod verdict;
 mod versions;
 
-pub use check::{Answer, Check, Severity, Step, Symptom, Waiver};
+pub use check::{Answer, Check, Finding, Rule, Step, Waiver};
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
-pub use verdict::{Finding, Skipped, Verdict, version_in_use};
+pub use verdict::{Skipped, Verdict, version_in_use};
 
 /// Groups of checks by their letter, in the order in which they are shown.
 pub const GROUPS: [(&str, &str); 8] = [

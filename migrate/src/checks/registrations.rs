@@ -5,7 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, is_copied};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, is_copied};
 use crate::java;
 use crate::model::{BrokerNode, Read};
 
@@ -13,11 +15,13 @@ pub(super) const CHECKS: &[Check] = &[Check {
     id: "B27",
     severity: Severity::Blocker,
     title: "registrations without a running broker, or unreadable ones: the copy waits for them, and brokers may not start",
-    step: Step::Migrate,
-    needs: &[Input::ZooKeeper],
     fix: "delete the node; a running broker registers again when it restarts",
-    reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS; KafkaServer, createBrokerInfo",
-    judge: registrations,
+    rule: Rule {
+        step: Step::Migrate,
+        needs: &[Input::ZooKeeper],
+        reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS; KafkaServer, createBrokerInfo",
+        judge: registrations,
+    },
 }];
 
 fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {

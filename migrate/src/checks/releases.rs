@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, some};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, some};
 use crate::bugs;
 use crate::release::Release;
 use crate::source::kafka::{KafkaNode, Mode};
@@ -19,51 +21,41 @@ pub(super) const CHECKS: &[Check] = &[
         id: "V01",
         severity: Severity::Blocker,
         title: "nodes run a release that does not support the migration, or not reliably",
-        step: Step::Prepare,
-        needs: &[Input::Release],
         fix: "upgrade all nodes to 3.9.2 or a newer 3.9",
-        reference: "KIP-866",
-        judge: old,
+        rule: Rule { step: Step::Prepare, needs: &[Input::Release], reference: "KIP-866", judge: old },
     },
     Check {
         id: "V05",
         severity: Severity::Warning,
         title: "known bugs of this release affect the migration",
-        step: Step::Prepare,
-        needs: &[Input::PatchRelease],
         fix: "upgrade to the release with the fix",
-        reference: "Apache Kafka's tracker",
-        judge: known_bugs,
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::PatchRelease],
+            reference: "Apache Kafka's tracker",
+            judge: known_bugs,
+        },
     },
     Check {
         id: "V06",
         severity: Severity::Error,
         title: "nodes run different releases",
-        step: Step::Prepare,
-        needs: &[Input::Release],
         fix: "finish the upgrade",
-        reference: "KIP-866",
-        judge: mixed,
+        rule: Rule { step: Step::Prepare, needs: &[Input::Release], reference: "KIP-866", judge: mixed },
     },
     Check {
         id: "V08",
         severity: Severity::Warning,
         title: "clients use API versions that Kafka 4.0 does not support",
-        step: Step::Later,
-        needs: &[Input::Logs],
         fix: "upgrade these clients before you upgrade to 4.0",
-        reference: "KIP-896",
-        judge: deprecated,
+        rule: Rule { step: Step::Later, needs: &[Input::Logs], reference: "KIP-896", judge: deprecated },
     },
     Check {
         id: "V10",
         severity: Severity::Information,
         title: "Java is older than 17, which Kafka 4.0 requires",
-        step: Step::Later,
-        needs: &[Input::Logs],
         fix: "upgrade Java before you upgrade to 4.0",
-        reference: "KIP-1013",
-        judge: java,
+        rule: Rule { step: Step::Later, needs: &[Input::Logs], reference: "KIP-1013", judge: java },
     },
 ];
 

@@ -1,6 +1,8 @@
 //! Group S: access control of the ZooKeeper nodes.
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, some};
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::{Check, Facts, Input, Rule, Step, some};
 
 /// Paths whose nodes hold credentials.
 const CREDENTIALS: [&str; 3] = ["/config/users/", "/config/brokers/", "/delegation_token/tokens/"];
@@ -11,11 +13,8 @@ pub(super) const CHECKS: &[Check] = &[Check {
     id: "S04",
     severity: Severity::Warning,
     title: "some nodes are secured and others open, or everyone can read credentials",
-    step: Step::Prepare,
-    needs: &[Input::ZooKeeper],
     fix: "run the ZooKeeper security tool with --enable.path.check",
-    reference: "KAFKA-19480",
-    judge: mixed,
+    rule: Rule { step: Step::Prepare, needs: &[Input::ZooKeeper], reference: "KAFKA-19480", judge: mixed },
 }];
 
 fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::finding::{Severity, Symptom};
+
 use super::properties::resolved;
-use super::{Check, Facts, Input, Severity, Step, Symptom, releases, some};
+use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::config::collision;
 use crate::release::Release;
 use crate::secrets::is_secret;
@@ -39,91 +41,84 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q14",
         severity: Warning,
         title: "a dynamic quorum with versions that do not support it reliably",
-        step: Controllers,
-        needs: NEEDS,
         fix: "use controller.quorum.voters, or 3.9.1 and newer with metadata.version 3.9",
-        reference: "KAFKA-18001, KAFKA-18028, KAFKA-19719",
-        judge: dynamic_quorum,
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "KAFKA-18001, KAFKA-18028, KAFKA-19719",
+            judge: dynamic_quorum,
+        },
     },
     Check {
         id: "B07",
         severity: Blocker,
         title: "several log directories, but the protocol version does not support them",
-        step: Prepare,
-        needs: NEEDS,
         fix: "set inter.broker.protocol.version to 3.7-IV2 or newer",
-        reference: "KAFKA-15450, KAFKA-15922, KAFKA-16606",
-        judge: several_directories,
+        rule: Rule {
+            step: Prepare,
+            needs: NEEDS,
+            reference: "KAFKA-15450, KAFKA-15922, KAFKA-16606",
+            judge: several_directories,
+        },
     },
     Check {
         id: "B16",
         severity: Warning,
         title: "a custom principal builder",
-        step: Controllers,
-        needs: NEEDS,
         fix: "check that it implements KafkaPrincipalSerde, because brokers forward requests with it",
-        reference: "KIP-590",
-        judge: principal_builder,
+        rule: Rule { step: Controllers, needs: NEEDS, reference: "KIP-590", judge: principal_builder },
     },
     Check {
         id: "B17",
         severity: Warning,
         title: "a quota callback, which KRaft before 4.0 does not inform about cluster changes",
-        step: Kraft,
-        needs: NEEDS,
         fix: "check that it works without updateClusterMetadata",
-        reference: "KAFKA-18225",
-        judge: quota_callback,
+        rule: Rule { step: Kraft, needs: NEEDS, reference: "KAFKA-18225", judge: quota_callback },
     },
     Check {
         id: "B21",
         severity: Warning,
         title: "controllers do not advertise an address",
-        step: Controllers,
-        needs: &[Input::ControllerProperties],
         fix: "set advertised.listeners on controllers of 3.9, and remove it on older ones",
-        reference: "KAFKA-18281, KAFKA-20380",
-        judge: advertised,
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ControllerProperties],
+            reference: "KAFKA-18281, KAFKA-20380",
+            judge: advertised,
+        },
     },
     Check {
         id: "B26",
         severity: Warning,
         title: "settings that Kafka does not know",
-        step: Prepare,
-        needs: NEEDS,
         fix: "correct the name, or ignore this if it belongs to a plugin",
-        reference: "KafkaConfig",
-        judge: unknown,
+        rule: Rule { step: Prepare, needs: NEEDS, reference: "KafkaConfig", judge: unknown },
     },
     Check {
         id: "B31",
         severity: Blocker,
         title: "two nodes use the same address: one of them does not start",
-        step: Controllers,
-        needs: NEEDS,
         fix: "give each listener on a host its own port",
-        reference: "SocketServer, KafkaServer",
-        judge: same_addresses,
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "SocketServer, KafkaServer",
+            judge: same_addresses,
+        },
     },
     Check {
         id: "B32",
         severity: Warning,
         title: "placeholders that are not resolved",
-        step: Prepare,
-        needs: NEEDS,
         fix: "check these values yourself, or run the check where the files of the config providers can be read",
-        reference: "KIP-421",
-        judge: placeholders,
+        rule: Rule { step: Prepare, needs: NEEDS, reference: "KIP-421", judge: placeholders },
     },
     Check {
         id: "O08",
         severity: Warning,
         title: "the session timeout of brokers gets shorter in KRaft",
-        step: Kraft,
-        needs: NEEDS,
         fix: "set broker.session.timeout.ms on the controllers, or shorten garbage collection pauses",
-        reference: "KAFKA-15019",
-        judge: short_session,
+        rule: Rule { step: Kraft, needs: NEEDS, reference: "KAFKA-15019", judge: short_session },
     },
 ];
 

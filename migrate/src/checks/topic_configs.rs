@@ -3,9 +3,10 @@
 //! In both modes, brokers read the configs of their topics at startup and exit on an invalid value. Unknown keys are
 //! ignored until the topic is altered.
 
+use kr_kafka::finding::{Severity, Symptom};
 use kr_metadata::configs;
 
-use super::{Check, Facts, Input, Severity, Step, Symptom};
+use super::{Check, Facts, Input, Rule, Step};
 use crate::java;
 
 /// Smallest `segment.bytes` of Kafka 3.9: the overhead of one record.
@@ -18,31 +19,32 @@ pub(super) const CHECKS: &[Check] = &[
         id: "T16",
         severity: Severity::Warning,
         title: "unknown configuration keys of topics: the next change of the topic is rejected",
-        step: Step::Later,
-        needs: &[Input::ZooKeeper],
         fix: "remove them",
-        reference: "ControllerConfigurationValidator",
-        judge: unknown_keys,
+        rule: Rule {
+            step: Step::Later,
+            needs: &[Input::ZooKeeper],
+            reference: "ControllerConfigurationValidator",
+            judge: unknown_keys,
+        },
     },
     Check {
         id: "T17",
         severity: Severity::Warning,
         title: "segment.bytes below 1 MiB, which Kafka 4.0 rejects",
-        step: Step::Later,
-        needs: &[Input::ZooKeeper],
         fix: "increase it before you upgrade to 4.0",
-        reference: "KIP-1030",
-        judge: segments,
+        rule: Rule { step: Step::Later, needs: &[Input::ZooKeeper], reference: "KIP-1030", judge: segments },
     },
     Check {
         id: "T20",
         severity: Severity::Blocker,
         title: "invalid configuration values of topics: brokers that have the topic fail to start",
-        step: Step::Migrate,
-        needs: &[Input::ZooKeeper],
         fix: "correct or remove the value before you restart a broker",
-        reference: "LogConfig, ThrottledReplicaListValidator",
-        judge: bad_values,
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "LogConfig, ThrottledReplicaListValidator",
+            judge: bad_values,
+        },
     },
 ];
 

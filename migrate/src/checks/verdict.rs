@@ -4,46 +4,11 @@
 
 use std::fmt;
 
+use kr_kafka::finding::Severity;
 use kr_metadata::features::version_level;
 
-use super::{Answer, Check, Facts, Input, Severity, Step, Symptom, all};
+use super::{Answer, Check, Facts, Finding, Input, Step, all};
 use crate::phase::LogFacts;
-
-/// Something that a check found.
-#[derive(Clone)]
-pub struct Finding {
-    /// The check.
-    pub check: &'static Check,
-    /// Its observation.
-    pub symptom: Symptom,
-    /// Reason of the waiver that accepts the finding, if there is one.
-    pub waived: Option<String>,
-}
-
-impl Finding {
-    /// Severity of the observation.
-    pub fn severity(&self) -> Severity {
-        self.symptom.severity.unwrap_or(self.check.severity)
-    }
-
-    /// Remedy for the cause of the observation.
-    pub fn fix(&self) -> &'static str {
-        self.symptom.fix.unwrap_or(self.check.fix)
-    }
-}
-
-impl fmt::Debug for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{self}")
-    }
-}
-
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { check, symptom, .. } = self;
-        write!(f, "{} {}: {}: {}", check.id, check.title, symptom.subject, symptom.evidence)
-    }
-}
 
 /// A check that could not run.
 #[derive(Clone)]
@@ -82,7 +47,7 @@ impl Verdict {
         let unread = facts.zookeeper.iter().flat_map(|(tree, _)| tree.unreadable()).cloned().collect();
         let mut verdict = Self { unread, ..Self::default() };
         for check in checks {
-            match check.run(facts) {
+            match check.rule.run(facts) {
                 Answer::Missing(missing) => verdict.skipped.push(Skipped { check, missing }),
                 Answer::Checked(symptoms) => verdict.findings.extend(symptoms.into_iter().map(|symptom| {
                     let waiver = facts.waivers.iter().find(|waiver| waiver.accepts(check, &symptom));
@@ -100,7 +65,7 @@ impl Verdict {
 
     /// Returns the open findings with at least this severity that matter up to and including a step.
     pub fn at_least(&self, severity: Severity, last: Step) -> impl Iterator<Item = &Finding> {
-        self.open().filter(move |finding| finding.severity() >= severity && finding.check.step <= last)
+        self.open().filter(move |finding| finding.severity() >= severity && finding.check.rule.step <= last)
     }
 
     /// Returns the open findings that block the migration up to and including a step.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::finding::{Severity, Symptom};
 use kr_metadata::features::{version_level, version_name};
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, some};
+use super::{Check, Facts, Input, Rule, Step, some};
 use crate::phase::LogFacts;
 use crate::source::kafka::Mode;
 use crate::source::properties::Properties;
@@ -21,41 +22,49 @@ pub(super) const CHECKS: &[Check] = &[
         id: "V02",
         severity: Severity::Blocker,
         title: "inter.broker.protocol.version is too low, or differs between brokers",
-        step: Step::Prepare,
-        needs: &[Input::ZooKeeperOrProperties],
         fix: "increase inter.broker.protocol.version on all brokers before the migration",
-        reference: "KAFKA-14448",
-        judge: protocol,
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::ZooKeeperOrProperties],
+            reference: "KAFKA-14448",
+            judge: protocol,
+        },
     },
     Check {
         id: "V03",
         severity: Severity::Blocker,
         title: "the controllers have another metadata.version than planned",
-        step: Step::Controllers,
-        needs: &[Input::MetadataLogOrControllers],
         fix: "format the controllers again with --release-version set to the protocol version of the brokers",
-        reference: "KAFKA-20117",
-        judge: level,
+        rule: Rule {
+            step: Step::Controllers,
+            needs: &[Input::MetadataLogOrControllers],
+            reference: "KAFKA-20117",
+            judge: level,
+        },
     },
     Check {
         id: "V04",
         severity: Severity::Blocker,
         title: "the metadata.version of the controllers does not support transactions",
-        step: Step::Controllers,
-        needs: &[Input::MetadataLogOrControllers],
         fix: "use 3.6-IV1 or newer, so that the copy is atomic",
-        reference: "KAFKA-17457",
-        judge: transactions,
+        rule: Rule {
+            step: Step::Controllers,
+            needs: &[Input::MetadataLogOrControllers],
+            reference: "KAFKA-17457",
+            judge: transactions,
+        },
     },
     Check {
         id: "V09",
         severity: Severity::Warning,
         title: "message.format.version is set",
-        step: Step::Later,
-        needs: &[Input::ZooKeeperOrProperties],
         fix: "remove it; it has no effect since 3.0 and does not exist in 4.0",
-        reference: "KIP-724",
-        judge: message_format,
+        rule: Rule {
+            step: Step::Later,
+            needs: &[Input::ZooKeeperOrProperties],
+            reference: "KIP-724",
+            judge: message_format,
+        },
     },
 ];
 

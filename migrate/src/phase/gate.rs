@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -10,7 +11,7 @@ use super::progress_checks::{
     ALARM, BROKER_DOWN, DUAL_WRITE_BEHIND, NO_QUORUM, OPEN_FINDINGS, SIDES_DIFFER, WRONG_PHASE,
 };
 use super::{Assessment, Facts, Phase, Urgency, list, wait};
-use crate::checks::{Input, Severity, Step};
+use crate::checks::{Input, Step};
 use crate::source::kafka::Mode;
 
 /// Phase that a step leads to. The copy and the hybrid phase follow by themselves.

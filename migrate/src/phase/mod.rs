@@ -37,7 +37,7 @@ pub use gate::{Condition, Goal, IMPOSSIBLE_AFTERWARDS, gate};
 pub use log::{LogFacts, Migration, Registration};
 pub(crate) use mark::Mark;
 pub use phase_nodes::PhaseNodes;
-pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck};
+pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck, ProgressRule};
 pub use trouble::{Trouble, Urgency};
 pub use wait::unmet_condition;
 

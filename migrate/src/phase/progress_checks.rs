@@ -2,25 +2,22 @@
 //!
 //! A condition or a problem carries the number of a check only if it reports the same fault as that check.
 
-use crate::checks::{Severity, Step};
+use kr_kafka::finding::{Check, Severity};
+
+use crate::checks::Step;
 
 /// A check of a running migration, which `status`, `watch` and the gates evaluate.
+pub type ProgressCheck = Check<ProgressRule>;
+
+/// Scope of a [`ProgressCheck`].
 #[derive(Debug)]
-pub struct ProgressCheck {
-    /// `M` and a number.
-    pub id: &'static str,
-    /// Severity of the problem.
-    pub severity: Severity,
+pub struct ProgressRule {
     /// The first step that the problem can stop.
     pub step: Step,
-    /// Title of the problem.
-    pub title: &'static str,
-    /// Suggested fix.
-    pub fix: &'static str,
 }
 
 const fn check(id: &'static str, step: Step, title: &'static str, fix: &'static str) -> ProgressCheck {
-    ProgressCheck { id, severity: Severity::Blocker, step, title, fix }
+    ProgressCheck { id, severity: Severity::Blocker, title, fix, rule: ProgressRule { step } }
 }
 
 pub(super) const WRONG_PHASE: ProgressCheck = check(

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::finding::Severity;
 use kr_metadata::features::{version_level, version_name};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,7 +13,7 @@ use super::progress_checks::{
     BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_QUORUM, NOT_REGISTERED, ProgressCheck,
 };
 use super::{Assessment, Facts, Mark, Migration, Phase, ZooKeeper, list};
-use crate::checks::{Finding, Severity, Step};
+use crate::checks::{Finding, Step};
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// Time without progress after which a migration counts as stuck. Kafka's driver retries at least once per minute.

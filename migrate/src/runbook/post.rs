@@ -1,6 +1,7 @@
 //! Cleanup after a migration: leftovers in ZooKeeper, settings without effect, features to upgrade, and settings that
 //! 4.0 rejects (KIP-1030, KAFKA-18136).
 
+use kr_kafka::finding::Severity;
 use kr_metadata::features::{METADATA_VERSION, version_name};
 use kr_metadata::{ResourceType, configs};
 use kr_text::count::counted;
@@ -9,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::lost::image;
-use crate::checks::{Answer, Facts, Severity, Step, all};
+use crate::checks::{Answer, Facts, Step, all};
 use crate::model::Model;
 use crate::phase::{LogFacts, MAX_IDLE_MS, Migration};
 use crate::source::kafka::Mode;
@@ -68,8 +69,8 @@ pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
         found.extend(of_log(log));
     }
     // Clients and Java, from the nodes' logs.
-    for check in all().filter(|check| check.step == Step::Later && ["V08", "V10"].contains(&check.id)) {
-        if let Answer::Checked(symptoms) = check.run(facts) {
+    for check in all().filter(|check| check.rule.step == Step::Later && ["V08", "V10"].contains(&check.id)) {
+        if let Answer::Checked(symptoms) = check.rule.run(facts) {
             let severity = |own: Option<Severity>| own.unwrap_or(check.severity);
             found.extend(symptoms.into_iter().map(|symptom| {
                 to_do(severity(symptom.severity), symptom.subject, symptom.evidence, check.fix)

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use kr_migrate::checks::{Finding, Input, Severity, Step, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Finding, Input, Step, Verdict};
 use kr_migrate::model::Model;
 use kr_migrate::phase::Phase as MigrationPhase;
 use kr_migrate::runbook::{self, Runbook};

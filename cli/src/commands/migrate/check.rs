@@ -1,12 +1,14 @@
 //! `kr migrate check`: runs checks for problems that would affect a migration.
 
-use kr_migrate::checks::{self, Check, Severity, Step, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{self, Check, Step, Verdict};
 use kr_migrate::phase::PROGRESS_CHECKS;
 
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::inputs::InputArgs;
 use super::report::{self, CheckResult, Form};
 use crate::commands::prelude::*;
+use crate::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
   kr migrate check --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
@@ -33,7 +35,7 @@ pub struct CheckArgs {
     #[command(flatten)]
     inputs: InputArgs,
     /// Exit with code 3 if a finding has at least this severity
-    #[arg(long, value_enum, value_name = "SEVERITY", default_value = "blocker")]
+    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
     /// Only run checks that matter up to this phase
     #[arg(long, value_enum, value_name = "PHASE")]
@@ -77,7 +79,7 @@ impl CheckArgs {
     }
 
     fn selected(&self) -> impl Iterator<Item = &'static Check> {
-        checks::all().filter(|check| self.selects(check.id, check.step))
+        checks::all().filter(|check| self.selects(check.id, check.rule.step))
     }
 }
 
@@ -85,7 +87,7 @@ impl CheckArgs {
 pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.validate_numbers()?;
     if args.list {
-        let progress = PROGRESS_CHECKS.iter().filter(|check| args.selects(check.id, check.step));
+        let progress = PROGRESS_CHECKS.iter().filter(|check| args.selects(check.id, check.rule.step));
         let rows = args.selected().map(MigrationCheckRow::from).chain(progress.map(MigrationCheckRow::from));
         return context.show(&Report::of(rows.collect()));
     }

@@ -2,23 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_migrate::checks::{self, Check, Input, Severity, Step, Verdict};
-use kr_migrate::phase::ProgressCheck;
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{self, Check, Input, Step, Verdict};
+use kr_migrate::phase::{ProgressCheck, ProgressRule};
 
 use crate::commands::prelude::*;
+use crate::severity::severity_cell;
 
 /// Maximum number of findings per check in a table. JSON output contains all of them.
 const SHOWN: usize = 5;
-
-/// Formats a severity for a table.
-pub(super) fn severity_cell(severity: Severity) -> Cell {
-    let cell = Cell::text(severity.name());
-    match severity {
-        Severity::Information => cell,
-        Severity::Warning => cell.styled(TextStyle::Warning),
-        Severity::Error | Severity::Blocker => cell.styled(TextStyle::Bad),
-    }
-}
 
 /// Phase up to which checks matter, with the names of release 0.1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -88,13 +80,13 @@ impl From<&checks::Finding> for Finding {
         Self {
             check: check.id,
             severity: finding.severity(),
-            step: check.step,
-            phase: check.step.phase(),
+            step: check.rule.step,
+            phase: check.rule.step.phase(),
             title: check.title,
             subject: symptom.subject.clone(),
             evidence: symptom.evidence.clone(),
             fix: finding.fix(),
-            reference: check.reference,
+            reference: check.rule.reference,
             waived: waived.clone(),
         }
     }
@@ -119,7 +111,7 @@ impl Item for Finding {
             shown,
             &[
                 ("CHECK", |finding| Cell::text(finding.check)),
-                ("SEVERITY", |finding| severity_cell(finding.severity)),
+                ("SEVERITY", |finding| severity_cell(finding.severity, Severity::name)),
                 ("BEFORE", |finding| Cell::text(finding.phase)),
                 ("WHERE", |finding| Cell::text(&finding.subject)),
                 ("SEEN", |finding| Cell::text(&finding.evidence)),
@@ -188,7 +180,7 @@ impl SkippedChecks {
     /// Returns the skipped checks that matter up to a step, by missing input.
     pub(super) fn of(verdict: &Verdict, last: Step) -> Vec<Self> {
         let mut by_input: BTreeMap<Input, Vec<&str>> = BTreeMap::new();
-        for skipped in verdict.skipped.iter().filter(|skipped| skipped.check.step <= last) {
+        for skipped in verdict.skipped.iter().filter(|skipped| skipped.check.rule.step <= last) {
             skipped
                 .missing
                 .iter()
@@ -250,18 +242,18 @@ impl From<&Check> for MigrationCheckRow {
         Self {
             check: check.id,
             severity: check.severity,
-            step: check.step,
+            step: check.rule.step,
             title: check.title,
-            needs: check.needs.iter().map(|input| input.name()).collect(),
+            needs: check.rule.needs.iter().map(|input| input.name()).collect(),
             fix: check.fix,
-            reference: check.reference,
+            reference: check.rule.reference,
         }
     }
 }
 
 impl From<&ProgressCheck> for MigrationCheckRow {
     fn from(check: &ProgressCheck) -> Self {
-        let ProgressCheck { id, severity, step, title, fix } = *check;
+        let ProgressCheck { id, severity, title, fix, rule: ProgressRule { step } } = *check;
         let needs = vec!["a running migration: `kr migrate status` or `kr migrate gate`"];
         Self { check: id, severity, step, title, needs, fix, reference: "KIP-866" }
     }
@@ -271,7 +263,7 @@ impl Item for MigrationCheckRow {
     const KIND: &'static str = "kr.migrate.checks/v1";
     const COLUMNS: Columns<Self> = &[
         ("CHECK", |row| Cell::text(row.check)),
-        ("SEVERITY", |row| severity_cell(row.severity)),
+        ("SEVERITY", |row| severity_cell(row.severity, Severity::name)),
         ("BEFORE", |row| Cell::text(row.step.phase())),
         ("WHAT", |row| Cell::text(row.title)),
     ];

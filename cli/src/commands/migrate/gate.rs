@@ -1,6 +1,7 @@
 //! `kr migrate gate`: checks whether the migration can proceed to the next phase.
 
-use kr_migrate::checks::{Input, Severity};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::Input;
 use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, assess};
 use kr_text::causes::with_causes;
 
@@ -9,6 +10,7 @@ use super::inputs::InputArgs;
 use super::state::StateReader;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
+use crate::severity::severity_parser;
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for
@@ -54,7 +56,7 @@ pub struct GateArgs {
     #[command(flatten)]
     inputs: InputArgs,
     /// Close the gate if a finding has at least this severity
-    #[arg(long, value_enum, value_name = "SEVERITY", default_value = "blocker")]
+    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
 }
 

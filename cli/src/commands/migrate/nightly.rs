@@ -5,15 +5,18 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
-use kr_migrate::checks::{self, Finding, Severity};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{self, Finding};
 use kr_migrate::source::dump::Dump;
 use serde::Deserialize;
 
 use super::export;
-use super::finding::{note_skipped, severity_cell};
+use super::finding::note_skipped;
 use super::inputs::InputArgs;
 use super::report::{self, CheckResult, Form, Target};
 use crate::commands::prelude::*;
+use crate::severity::severity_cell;
+use crate::severity::severity_parser;
 
 const HELP: &str = "Each run creates a folder in DIR, named after the time in UTC:
   zookeeper.json.gz  the content of ZooKeeper, as from `kr migrate export`; contains credentials
@@ -42,7 +45,7 @@ pub struct NightlyArgs {
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Exit with code 3 if a finding has at least this severity
-    #[arg(long, value_enum, value_name = "SEVERITY", default_value = "blocker")]
+    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
 }
 
@@ -98,7 +101,7 @@ impl Item for FindingChange {
                     FindingStatus::Gone | FindingStatus::Known => Cell::text("gone"),
                 }),
                 ("CHECK", |change| Cell::text(&change.finding.check)),
-                ("SEVERITY", |change| severity_cell(change.finding.severity)),
+                ("SEVERITY", |change| severity_cell(change.finding.severity, Severity::name)),
                 ("WHERE", |change| Cell::text(&change.finding.subject)),
                 ("SEEN", |change| Cell::text(&change.finding.evidence)),
             ],

@@ -75,7 +75,7 @@ pub(super) async fn planned(
     let facts = Facts { properties: &nodes, ..inputs.facts() };
     let verdict = Verdict::of(&facts);
     let blockers: Vec<_> =
-        verdict.blockers(Step::Later).map(|finding| (finding.check.step, finding.to_string())).collect();
+        verdict.blockers(Step::Later).map(|finding| (finding.check.rule.step, finding.to_string())).collect();
     let cluster = Cluster {
         files: &files,
         directory: &args.files,

@@ -1,18 +1,19 @@
 //! `kr migrate post`: lists the remaining tasks after a migration.
 
 use jiff::Timestamp;
-use kr_migrate::checks::{Facts, Severity};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::Facts;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{CleanupStep, left};
 
 use super::evidence::{Evidence, EvidenceArgs};
-use super::finding::severity_cell;
 use super::metadata::MetadataArgs;
 use super::nodes::request_nodes;
 use super::properties::PropertiesArgs;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
+use crate::severity::severity_cell;
 
 const EXAMPLES: &str = "Examples:
   kr migrate post --properties 'nodes/*/server.properties' --metadata-dir /var/lib/kafka/__cluster_metadata-0
@@ -36,7 +37,7 @@ pub struct PostArgs {
 impl Item for CleanupStep {
     const KIND: &'static str = "kr.migrate.post/v1";
     const COLUMNS: Columns<Self> = &[
-        ("SEVERITY", |row| severity_cell(row.severity)),
+        ("SEVERITY", |row| severity_cell(row.severity, Severity::name)),
         ("WHERE", |row| Cell::text(&row.subject)),
         ("SEEN", |row| Cell::text(&row.evidence)),
         ("WHAT TO DO", |row| Cell::text(&row.fix)),

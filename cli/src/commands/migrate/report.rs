@@ -5,7 +5,8 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::builder::{StringValueParser, TypedValueParser};
-use kr_migrate::checks::{Check, GROUPS, Input, Severity, Verdict};
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Check, GROUPS, Input, Verdict};
 use kr_migrate::runbook::text::plain;
 
 use super::finding::Finding;

@@ -8,6 +8,7 @@ mod trees;
 
 use std::collections::BTreeSet;
 
+use kr_kafka::finding::{Severity, Symptom};
 use others::{level, log, state};
 use trees::tree;
 
@@ -87,7 +88,7 @@ impl World {
             release: self.release,
             ..Facts::new(&self.settings, NOW_MS)
         };
-        match all().find(|check| check.id == id).expect("the check exists").run(&facts) {
+        match all().find(|check| check.id == id).expect("the check exists").rule.run(&facts) {
             Answer::Checked(symptoms) => symptoms,
             Answer::Missing(inputs) => panic!("{id} misses {inputs:?}"),
         }
@@ -148,7 +149,7 @@ fn check_ids_are_unique_and_complete() {
 fn check_reports_missing_inputs() {
     let settings = Settings::default();
     for check in all() {
-        let answer = check.run(&Facts::new(&settings, NOW_MS));
+        let answer = check.rule.run(&Facts::new(&settings, NOW_MS));
         assert!(matches!(answer, Answer::Missing(inputs) if !inputs.is_empty()), "{}", check.id);
     }
 }

@@ -2,8 +2,10 @@
 
 mod verdicts;
 
+use kr_kafka::finding::Severity;
+
 use super::*;
-use crate::checks::{Severity, Verdict};
+use crate::checks::Verdict;
 use crate::model::{Controller, MigrationNode, NodeProblem};
 use crate::source::kafka::{KafkaNode, Mode};
 

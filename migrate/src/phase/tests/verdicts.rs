@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::finding::Symptom;
+
 use super::*;
-use crate::checks::{self, Finding, Input, Skipped, Symptom};
+use crate::checks::{self, Finding, Input, Skipped};
 
 const GOALS: [Goal; 4] = [Goal::Controllers, Goal::Brokers, Goal::DualWrite, Goal::Final];
 

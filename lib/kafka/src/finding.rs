@@ -1,0 +1,177 @@
+//! Numbered checks of a cluster and their findings, for `kr doctor` and `kr migrate`.
+//!
+//! Each of the two has its own tables of checks, its own input, and its own fields in JSON output.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Severity of a finding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Severity {
+    /// Worth knowing, not a problem
+    Information,
+    /// May cause problems
+    Warning,
+    /// Very likely causes problems
+    Error,
+    /// Makes the migration fail or loses metadata
+    Blocker,
+}
+
+impl Severity {
+    /// All severities in ascending order.
+    pub const ALL: [Self; 4] = [Self::Information, Self::Warning, Self::Error, Self::Blocker];
+
+    /// Returns the name in the output of `kr migrate`, which is also the serialized form.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Information => "information",
+            other => other.short_name(),
+        }
+    }
+
+    /// Returns the name in help and in the output of `kr doctor`.
+    pub fn short_name(self) -> &'static str {
+        self.spellings()[0]
+    }
+
+    /// Returns all spellings that options accept, beginning with the short name.
+    pub fn spellings(self) -> &'static [&'static str] {
+        match self {
+            Self::Information => &["info", "information", "i"],
+            Self::Warning => &["warning", "warn", "w"],
+            Self::Error => &["error", "e"],
+            Self::Blocker => &["blocker", "b"],
+        }
+    }
+
+    /// Returns the severity with this spelling.
+    pub fn parse(text: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|severity| severity.spellings().contains(&text))
+    }
+}
+
+/// Numbered check. `Rule` is the part that depends on the input, such as the function that evaluates the check.
+#[derive(Debug)]
+pub struct Check<Rule> {
+    /// Letter of the category and two digits. An id never changes its meaning.
+    pub id: &'static str,
+    /// Default severity of its findings.
+    pub severity: Severity,
+    /// Title of its findings.
+    pub title: &'static str,
+    /// Default fix for its findings.
+    pub fix: &'static str,
+    /// Required input and evaluation.
+    pub rule: Rule,
+}
+
+/// Observation of a check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Symptom {
+    /// Affected object: a topic, a broker, a path or a key.
+    pub subject: String,
+    /// Observed values. Never a secret.
+    pub evidence: String,
+    /// Severity, if it differs from the default of the check.
+    pub severity: Option<Severity>,
+    /// Fix, if it differs from the default of the check.
+    pub fix: Option<&'static str>,
+}
+
+impl Symptom {
+    /// Creates an observation with the severity and the fix of its check.
+    pub fn of(subject: impl Into<String>, evidence: impl Into<String>) -> Self {
+        Self { subject: subject.into(), evidence: evidence.into(), severity: None, fix: None }
+    }
+
+    /// Overrides the severity of the check.
+    pub fn at(self, severity: Severity) -> Self {
+        Self { severity: Some(severity), ..self }
+    }
+
+    /// Overrides the fix of the check.
+    pub fn with_fix(self, fix: &'static str) -> Self {
+        Self { fix: Some(fix), ..self }
+    }
+
+    /// Appends a clause to the evidence, unless it is empty.
+    pub fn add(&mut self, more: &str) {
+        if !more.is_empty() {
+            self.evidence.push_str("; ");
+            self.evidence.push_str(more);
+        }
+    }
+}
+
+/// Problem that a check found.
+#[derive(Clone)]
+pub struct Finding<Rule: 'static> {
+    /// Check that found the problem.
+    pub check: &'static Check<Rule>,
+    /// Observation of the check.
+    pub symptom: Symptom,
+    /// Reason of the waiver that accepts the finding, if there is one.
+    pub waived: Option<String>,
+}
+
+impl<Rule> Finding<Rule> {
+    /// Returns the severity of the observation, or else that of the check.
+    pub fn severity(&self) -> Severity {
+        self.symptom.severity.unwrap_or(self.check.severity)
+    }
+
+    /// Returns the fix of the observation, or else that of the check.
+    pub fn fix(&self) -> &'static str {
+        self.symptom.fix.unwrap_or(self.check.fix)
+    }
+}
+
+impl<Rule> fmt::Debug for Finding<Rule> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")
+    }
+}
+
+impl<Rule> fmt::Display for Finding<Rule> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { check, symptom, .. } = self;
+        write!(f, "{} {}: {}: {}", check.id, check.title, symptom.subject, symptom.evidence)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_released_spelling_of_a_severity_is_parsed() {
+        for (spellings, severity) in [
+            ("info information i", Severity::Information),
+            ("warning warn w", Severity::Warning),
+            ("error e", Severity::Error),
+            ("blocker b", Severity::Blocker),
+        ] {
+            for spelling in spellings.split(' ') {
+                assert_eq!(Severity::parse(spelling), Some(severity), "{spelling}");
+            }
+        }
+        assert_eq!(Severity::parse("fatal"), None);
+    }
+
+    #[test]
+    fn symptom_overrides_the_severity_and_the_fix_of_its_check() {
+        const CHECK: Check<()> =
+            Check { id: "T01", severity: Severity::Warning, title: "offline", fix: "wait", rule: () };
+        let judged = |symptom| {
+            let finding = Finding { check: &CHECK, symptom, waived: None };
+            (finding.severity(), finding.fix())
+        };
+        let symptom = Symptom::of("orders-0", "no leader");
+        assert_eq!(judged(symptom.clone()), (Severity::Warning, "wait"));
+        assert_eq!(judged(symptom.at(Severity::Error).with_fix("elect")), (Severity::Error, "elect"));
+    }
+}
