@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_ops::manifest::write::quoted;
+use kr_text::yaml::quoted;
 use serde_json::{Map, Value};
 
 use super::escape::is_unsafe;

@@ -30,4 +30,5 @@ pub mod stream;
 pub mod time;
 pub mod whole;
 pub mod wildcard;
+pub mod yaml;
 pub mod zone;

@@ -87,10 +87,8 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         if !documents.is_empty() {
             let path = source.target.join(file);
             command += &format!(" -f {}", word(&path));
-            exported.write(
-                path,
-                documents.iter().map(kr_ops::manifest::write::yaml).collect::<Vec<_>>().join("---\n"),
-            )?;
+            exported
+                .write(path, documents.iter().map(kr_text::yaml::yaml).collect::<Vec<_>>().join("---\n"))?;
         }
     }
     exported.commands.push(command);

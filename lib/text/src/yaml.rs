@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use kr_text::escape::is_unsafe;
+use crate::escape::is_unsafe;
 use serde_json::{Map, Value};
 
 /// Words that YAML 1.1 or 1.2 does not read as text.

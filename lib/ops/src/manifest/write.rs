@@ -2,16 +2,14 @@
 //!
 //! Records and offsets are not written, because an export has none.
 
-mod yaml;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_text::escape::escape;
+use kr_text::yaml::yaml;
 use serde_json::{Map, Value, json};
 
-pub use self::yaml::{quoted, yaml};
 use crate::manifest::model::{ENTITY_KEYS, KIND, Manifest, RESOURCE_KEYS, Section, Topic, User};
 use crate::manifest::scope::Selector;
 
