@@ -15,7 +15,6 @@ pub mod page;
 pub(crate) mod render;
 pub mod style;
 pub mod table;
-mod yaml;
 
 use kr_client::ErrorClass;
 use kr_text::causes::with_causes;

@@ -4,6 +4,7 @@
 //! works with [`AnyItems`], which hides the type of the items: the formats are compiled once, not for each of the 120
 //! item types.
 
+use kr_text::yaml::{self, Layout};
 use kr_text::{names, spreadsheet};
 use minijinja::value::{Kwargs, StringInput};
 use serde_json::Value;
@@ -14,7 +15,7 @@ use super::fields::{ItemFields, resolve, value_as_text};
 use super::items::{AnyItems, AnyReport};
 use super::options::{Format, ViewOptions};
 use super::page::PagePart;
-use super::{Page, Table, json, yaml};
+use super::{Page, Table, json};
 use crate::error::CliError;
 use crate::hint;
 
@@ -67,7 +68,7 @@ pub(crate) fn render(
             }
             let document = json::value(&report, &items, destination.context).map_err(CliError::json)?;
             match view.format {
-                Format::Yaml => yaml::document(&document),
+                Format::Yaml => Ok(yaml::to_string(&document, Layout::Output).into_bytes()),
                 _ => path(&document, &view.text),
             }
         }

@@ -36,6 +36,19 @@ fn every_output_format_works_for_an_empty_list() {
 }
 
 #[test]
+fn yaml_quotes_names_that_yaml_1_1_does_not_read_as_text() {
+    let cluster = FakeCluster::start(1);
+    let names = ["no", "on", "1_000", "2026-01-31"];
+    for name in names {
+        cluster.state().add_topic(name, 1);
+    }
+    let list = kr_on(&cluster, &["topic", "list", "-o", "yaml"]).stdout;
+    for name in names {
+        assert!(list.contains(&format!("- name: '{name}'\n")), "{list}");
+    }
+}
+
+#[test]
 fn table_has_one_header_and_fixed_column_order() {
     let cluster = cluster();
     let wide = kr_on(&cluster, &["topic", "list", "-o", "wide"]).stdout;

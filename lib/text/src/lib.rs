@@ -1,7 +1,7 @@
 //! Parsing and formatting of text, shared by all crates that read a user's files or arguments.
 //!
 //! [`file`] decodes files and standard input, [`properties`] parses Java property files, and [`document`] JSON and
-//! YAML. [`nesting`] measures the depth of brackets. [`size`], [`duration`],
+//! YAML. [`yaml`] writes YAML. [`nesting`] measures the depth of brackets. [`size`], [`duration`],
 //! [`time`] and [`ranges`] parse arguments; their errors list the accepted forms. [`zone`] holds the time zone of the
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use kr_devcluster::NodeState;
 use kr_metadata::features;
+use kr_text::yaml::{self, Layout};
 use kr_wire::ids::NodeId;
 use serde_json::{Map, Value, json};
 
@@ -59,8 +60,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let document = json!({ "name": name, "services": services, "volumes": volumes, "configs": configs });
     let path = source.target.join("compose.yaml");
     exported.commands.push(format!("docker compose -f {} up -d", word(&path)));
-    // This writer keeps the lines of a config readable.
-    exported.write(path, serde_norway::to_string(&document).expect("YAML can hold every JSON document"))?;
+    exported.write(path, yaml::to_string(&document, Layout::EmbeddedFiles))?;
     let file = cluster_file::write(source, &mut exported)?;
     exported.commands.push(source.apply_command(&file));
     Ok(exported)

@@ -8,6 +8,7 @@ use std::fs;
 use kr_node::{ListenerConfig, Roles};
 use kr_ops::manifest::Manifest;
 use kr_ops::manifest::write::config_value;
+use kr_text::yaml::{self, Layout};
 use serde_json::{Map, Value, json};
 
 use super::cluster_file;
@@ -87,8 +88,14 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         if !documents.is_empty() {
             let path = source.target.join(file);
             command += &format!(" -f {}", word(&path));
-            exported
-                .write(path, documents.iter().map(kr_text::yaml::yaml).collect::<Vec<_>>().join("---\n"))?;
+            exported.write(
+                path,
+                documents
+                    .iter()
+                    .map(|document| yaml::to_string(document, Layout::Editable))
+                    .collect::<Vec<_>>()
+                    .join("---\n"),
+            )?;
         }
     }
     exported.commands.push(command);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_text::escape::escape;
-use kr_text::yaml::yaml;
+use kr_text::yaml::{self, Layout};
 use serde_json::{Map, Value, json};
 
 use crate::manifest::model::{ENTITY_KEYS, KIND, Manifest, RESOURCE_KEYS, Section, Topic, User};
@@ -19,7 +19,9 @@ const EXACT_MAX: u64 = 1 << 53;
 /// Returns the text of a cluster file that begins with these comments.
 pub fn to_yaml(manifest: &Manifest, comments: &[String]) -> String {
     let comments: String = comments.iter().map(|comment| format!("# {}\n", escape(comment))).collect();
-    let sections = sections(manifest).into_iter().map(|(key, value)| yaml(&json!({ key: value })));
+    let sections = sections(manifest)
+        .into_iter()
+        .map(|(key, value)| yaml::to_string(&json!({ key: value }), Layout::Editable));
     comments + &sections.collect::<Vec<_>>().join("\n")
 }
 
