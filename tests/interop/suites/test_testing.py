@@ -1,4 +1,4 @@
-"""The examples in docs/dev/testing.md and docs/dev/cluster.md, run as a reader copies them.
+"""The examples in docs/dev/testing.md, run as a reader copies them.
 
 Each section is a project: the first line of a code block names its file, and the shell blocks are typed in order.
 """
@@ -14,15 +14,15 @@ import unittest
 from cluster import KR
 from waiting import run
 
-DOCS = pathlib.Path(__file__).parents[3] / "docs" / "dev"
+PAGE = pathlib.Path(__file__).parents[3] / "docs" / "dev" / "testing.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 # The comment that names a file, in the languages of the page.
 FILE_NAME = re.compile(r"(?:#|//|<!--) (\S+\.\w+)(?: -->)?\n")
 
 
-def section(title, page="testing.md"):
+def section(title):
     """The files and the shell commands of a section."""
-    text = (DOCS / page).read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
+    text = PAGE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
     files, commands = {}, []
     for language, code in BLOCK.findall(text):
         if language == "sh":
@@ -102,5 +102,5 @@ class Examples(unittest.TestCase):
 
     def test_compacted_topic(self):
         self.project.mkdir()
-        _, commands = section("Compacted topics", "cluster.md")
+        _, commands = section("Compacted topics")
         self.assertRegex(self.type(*commands), r"written\n1 tea=2\n2 milk=3\n$")

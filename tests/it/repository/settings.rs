@@ -1,4 +1,4 @@
-//! Generates `docs/reference/settings.md`, the configuration keys that `kr dev` supports, from the tables of `kr-metadata`.
+//! Generates `docs/reference/settings.md`, the keys that `kr dev` supports, from the tables of `kr-metadata`.
 //!
 //! Fails if the page is outdated. `UPDATE=1 cargo test -p kr-tests --test repository` rewrites it.
 
