@@ -1,10 +1,11 @@
-//! Checks of the repository itself: dependencies between crates, style of the sources, and generated pages.
+//! Checks of the repository itself: dependencies between crates, style of the sources, links, and generated pages.
 //!
 //! These tests only read files.
 
 mod cycles;
 mod generated;
 mod layers;
+mod links;
 mod node;
 mod settings;
 mod text;
