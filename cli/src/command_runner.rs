@@ -11,7 +11,8 @@ use kr_client::Options;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
-use kr_tui::act::{Command, CommandInput, CommandResult, Fault};
+use kr_tui::act::{Command, CommandInput, CommandResult};
+use kr_tui::model::lab::Fault;
 use kr_tui::model::lab::Node;
 use kr_wire::ids::NodeId;
 

@@ -11,7 +11,9 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use crate::clock::system_time;
-use crate::export::{self, format::ExportFormat};
+use crate::cluster_update::ClusterUpdate;
+use crate::export::format::ExportFormat;
+use crate::inbox::MESSAGES;
 use crate::model::clock::Zone;
 use crate::model::cluster_state::ClusterState;
 use crate::model::contexts::ContextSummary;
@@ -19,11 +21,11 @@ use crate::model::{Model, Settings};
 use crate::msg::{Cmd, Msg};
 use crate::record_browser::PrivateState;
 use crate::recording::{RecordingBuffer, RecordingStore};
-use crate::session::{ClusterAccess, Contexts, MESSAGES, Session};
+use crate::session::{ClusterAccess, Contexts, Session};
 use crate::snapshot::Time;
 use crate::terminal::{self, Renderer, RendererMessage};
 use crate::theme::Theme;
-use crate::{context_switch, update};
+use crate::{context_switch, export, update};
 
 /// Maximum number of messages that are processed before the screen is drawn again.
 const BATCH: usize = 256;
@@ -174,7 +176,7 @@ impl Core {
             }
             wanted = tokio::select! {
                 Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
-                Some(msg) = self.session.messages.recv() => self.fold(msg, &mut inputs),
+                Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
                 Some(result) = finished.recv() => self.finish(result),
                 _ = second.tick() => self.take(Msg::Tick(system_time())),
                 _ = signals.terminate.recv() => vec![Cmd::Quit],
@@ -190,7 +192,7 @@ impl Core {
     fn fold(&mut self, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
         let mut wanted = self.take(first);
         for _ in 1..BATCH {
-            let Ok(msg) = inputs.try_recv().or_else(|_| self.session.messages.try_recv()) else { break };
+            let Some(msg) = inputs.try_recv().ok().or_else(|| self.session.inbox.try_recv()) else { break };
             // Keys refer to the lists on the screen, so update the lists first.
             if matches!(msg, Msg::Key(_) | Msg::Mouse(_)) {
                 wanted.extend(update::update_lists(&mut self.model));
@@ -205,7 +207,7 @@ impl Core {
         if self.model.live.cluster.is_some() {
             terminal::panic_if_wanted("core");
         }
-        if let Msg::Traffic(traffic) = &mut msg {
+        if let Msg::Cluster(ClusterUpdate::Traffic(traffic)) = &mut msg {
             traffic.recorded = self.session.recorder.bytes();
         }
         if !matches!(msg, Msg::Key(_) | Msg::Mouse(_) | Msg::Paste(_)) {
@@ -221,7 +223,10 @@ impl Core {
     }
 
     fn record(&mut self, msg: &Msg) {
-        if self.model.playback.replay.is_none() && !self.session.recorder.record_message(system_time(), msg) {
+        if self.model.playback.replay.is_none()
+            && let Some(msg) = msg.to_recorded()
+            && !self.session.recorder.record_message(system_time(), msg)
+        {
             self.model.show_notice("the recording ended: the disk does not keep up");
         }
     }
@@ -229,7 +234,8 @@ impl Core {
     fn carry_out(&mut self, cmd: Cmd) {
         match cmd {
             // Sending fails only without a poller, which the growing ages on the screen show.
-            Cmd::Poll(intent) => _ = self.session.intents.send(intent),
+            Cmd::Poll(command) => _ = self.session.polls.send(command),
+            Cmd::Task(task) => _ = self.session.tasks.send(task),
             Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(text)),
             Cmd::Playback(request) => self.session.recorder.request(request),
             Cmd::Export(format) => self.export(format),

@@ -15,7 +15,9 @@ use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog};
 use crate::act::form::{Form, FormKind};
 use crate::act::{ChangeRequest, CommandResult, RiskLevel, menu};
 use crate::model::{Model, Overlay};
-use crate::msg::{Cmd, DataRequest, Key, KeyCode, PollerCommand, RunningCommand};
+use crate::msg::{Cmd, RunningCommand, TaskCommand};
+use crate::poller::{DataRequest, PollerCommand};
+use crate::recording::input::{Key, KeyCode};
 use crate::text_input::edit;
 
 /// Opens the menu of actions.
@@ -121,7 +123,7 @@ fn confirm(model: &mut Model, change: ChangeRequest, form: Option<Form>) -> Vec<
 fn send(model: &mut Model, change: &ChangeRequest, typed: String, is_trial: bool) -> Vec<Cmd> {
     let command = change.command(is_trial, &model.settings.dev_name);
     model.under_way += usize::from(!is_trial);
-    vec![Cmd::Poll(PollerCommand::Act(RunningCommand { change: change.clone(), command, typed, is_trial }))]
+    vec![Cmd::Task(TaskCommand::Act(RunningCommand { change: change.clone(), command, typed, is_trial }))]
 }
 
 /// Handles a key while the dialog of a change is open.

@@ -4,14 +4,13 @@
 //! The caller provides the commands and the supervisor as a [`CommandRunner`], because this crate depends on neither.
 //!
 //! ```text
-//!  Intent ──► run ──Focus, Ask──► poller ───────────────Msg──────────────► core
-//!              ├──Act────────► CommandRunner::run ───Msg::CommandEnded──────┤
-//!              ├──Focus.lab──► CommandRunner::nodes ─Msg::Nodes─────────────┤
-//!              ├──Search─────► poller::records ──────Msg::Records───────────┤
-//!              └──Probe──────► probe::run ───────────Msg::Probe─────────────┘
+//!  PollerCommand ──► run ──Focus, Ask──► poller ────────────────ClusterUpdate──────► core
+//!  TaskCommand ────►  ├──Act───────────► CommandRunner::run ────Msg::CommandEnded────┤
+//!                     ├──Focus.lab─────► CommandRunner::nodes ──ClusterUpdate────────┤
+//!                     ├──Search────────► record_search ─────────Msg::Records─────────┤
+//!                     └──Probe─────────► probe ─────────────────ClusterUpdate────────┘
 //! ```
 
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,10 +22,12 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::act::{ChangeRequest, Command, CommandResult};
 use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::inbox::Outbox;
 use crate::model::lab::Node;
-use crate::msg::{Msg, PollerCommand, RunningCommand};
-use crate::poller::records;
-use crate::probe;
+use crate::msg::{Msg, RunningCommand, TaskCommand};
+use crate::poller::{self, PollOptions, PollerCommand};
+use crate::{probe, record_search};
 
 /// Interval between checks of the nodes while the Lab is open.
 const NODES_EVERY: Duration = Duration::from_millis(500);
@@ -44,24 +45,21 @@ pub trait CommandRunner: Send + Sync + 'static {
     fn registry(&self) -> ConfiguredRegistry;
 }
 
-/// Forwards intents to `poll` and executes those that change something. Ends when `poll` ends.
-pub async fn run<P, F>(
+/// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
+pub async fn run(
     runner: Arc<dyn CommandRunner>,
     client: Options,
-    mut intents: mpsc::UnboundedReceiver<PollerCommand>,
-    sender: mpsc::Sender<Msg>,
-    poll: P,
-) where
-    P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F,
-    F: Future<Output = ()>,
-{
+    mut polls: mpsc::UnboundedReceiver<PollerCommand>,
+    mut tasks: mpsc::UnboundedReceiver<TaskCommand>,
+    outbox: Outbox,
+) {
     let (pass_on, passed) = mpsc::unbounded_channel();
-    let polling = poll(passed, sender.clone());
+    let polling = poller::run(PollOptions::new(client.clone()), passed, outbox.cluster.clone());
     tokio::pin!(polling);
     let mut acts = ChangeExecutor {
         runner,
         client,
-        sender,
+        outbox,
         looks: None,
         probe: None,
         search: None,
@@ -73,22 +71,17 @@ pub async fn run<P, F>(
     loop {
         tokio::select! {
             () = &mut polling => return,
-            intent = intents.recv() => match intent {
+            command = polls.recv() => {
+                let Some(command) = command else { return };
+                if let PollerCommand::Focus(focus) = &command {
+                    sees_lab = focus.lab;
+                }
+                // Sending cannot fail, because the poller ends only together with this function.
+                let _ = pass_on.send(command);
+            }
+            task = tasks.recv() => match task {
+                Some(task) => acts.execute(task),
                 None => return,
-                Some(PollerCommand::Act(command_run)) => acts.act(command_run),
-                Some(PollerCommand::Probe(is_wanted)) => acts.probe(is_wanted),
-                Some(PollerCommand::Search(serial, request)) => {
-                    let (client, registry) = (acts.client.clone(), acts.runner.registry());
-                    acts.search = Some(records::start(client, registry, serial, *request, acts.sender.clone()));
-                }
-                Some(PollerCommand::CancelSearch) => drop(acts.search.take()),
-                Some(intent) => {
-                    if let PollerCommand::Focus(focus) = &intent {
-                        sees_lab = focus.lab;
-                    }
-                    // Sending cannot fail, because the poller ends only together with this function.
-                    let _ = pass_on.send(intent);
-                }
             },
             _ = look.tick(), if sees_lab => acts.request_nodes(),
             Some(_) = acts.errands.join_next() => {}
@@ -99,7 +92,7 @@ pub async fn run<P, F>(
 struct ChangeExecutor {
     runner: Arc<dyn CommandRunner>,
     client: Options,
-    sender: mpsc::Sender<Msg>,
+    outbox: Outbox,
     looks: Option<JoinHandle<()>>,
     /// Stops the probe when dropped.
     probe: Option<oneshot::Sender<()>>,
@@ -109,13 +102,26 @@ struct ChangeExecutor {
 }
 
 impl ChangeExecutor {
+    fn execute(&mut self, task: TaskCommand) {
+        match task {
+            TaskCommand::Act(command_run) => self.act(command_run),
+            TaskCommand::Probe(is_wanted) => self.probe(is_wanted),
+            TaskCommand::Search(serial, request) => {
+                let (client, registry) = (self.client.clone(), self.runner.registry());
+                self.search =
+                    Some(record_search::start(client, registry, serial, *request, self.outbox.other.clone()));
+            }
+            TaskCommand::CancelSearch => self.search = None,
+        }
+    }
+
     fn act(&mut self, command_run: RunningCommand) {
-        let (runner, sender) = (self.runner.clone(), self.sender.clone());
+        let (runner, outbox) = (self.runner.clone(), self.outbox.clone());
         self.errands.spawn(async move {
             let at = system_time();
-            if let ChangeRequest::Lab(..) = command_run.change {
+            if let ChangeRequest::Lab(fault, node) = command_run.change {
                 // Measure the effects from here, not from the end of the command.
-                let _ = sender.send(Msg::FaultInjected(at, command_run.change.clone())).await;
+                let _ = outbox.cluster.send(ClusterUpdate::FaultInjected(at, fault, node)).await;
             }
             let (command, typed) = (command_run.command.clone(), command_run.typed.clone());
             let ran = spawn_blocking(move || runner.run(&command, &typed)).await;
@@ -124,7 +130,7 @@ impl ChangeExecutor {
                 said: format!("error: the command ended unexpectedly: {error}"),
                 ..CommandResult::default()
             });
-            let _ = sender.send(Msg::CommandEnded(command_run, ran)).await;
+            let _ = outbox.other.send(Msg::CommandEnded(command_run, ran)).await;
         });
     }
 
@@ -133,11 +139,11 @@ impl ChangeExecutor {
         if self.looks.as_ref().is_some_and(|look| !look.is_finished()) {
             return;
         }
-        let (runner, sender) = (self.runner.clone(), self.sender.clone());
+        let (runner, sender) = (self.runner.clone(), self.outbox.cluster.clone());
         self.looks = Some(tokio::spawn(async move {
             let nodes = spawn_blocking(move || runner.nodes()).await;
             let nodes = nodes.unwrap_or_else(|error| Err(error.to_string())).map_err(Arc::from);
-            let _ = sender.send(Msg::Nodes(system_time(), nodes)).await;
+            let _ = sender.send(ClusterUpdate::Nodes(system_time(), nodes)).await;
         }));
     }
 
@@ -145,7 +151,7 @@ impl ChangeExecutor {
         self.probe = None;
         if is_wanted {
             let (end, ended) = oneshot::channel();
-            let (client, sender) = (self.client.clone(), self.sender.clone());
+            let (client, sender) = (self.client.clone(), self.outbox.cluster.clone());
             self.probe = Some(end);
             // The probe has its own thread, so that work for the screen does not delay its records.
             std::thread::spawn(move || probe::run_until(ended, client, sender));

@@ -1,12 +1,12 @@
 //! Table of commands: name, title, keys, availability and risk. The help, the command palette and the key hints are
 //! generated from it, and keys are looked up in it.
 
-use crate::act::Fault;
 pub use crate::key_names::parse_key;
+use crate::model::lab::Fault;
 use crate::model::scope::Scope;
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
-use crate::msg::Key;
+use crate::recording::input::Key;
 
 /// Action of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -6,7 +6,8 @@
 use crate::model::cluster_state::ClusterState;
 use crate::model::contexts::{ContextPicker, ContextSummary};
 use crate::model::{Model, Overlay, Settings};
-use crate::msg::{Cmd, Key, KeyCode};
+use crate::msg::Cmd;
+use crate::recording::input::{Key, KeyCode};
 use crate::{stray_text, text_input};
 
 /// Opens the list of contexts. With a name, it also connects to that context.

@@ -1,6 +1,6 @@
 //! Names of keys, as the table of commands, the help and `--press` write them: `x`, `enter`, `ctrl-d`.
 
-use crate::msg::{Key, KeyCode};
+use crate::recording::input::{Key, KeyCode};
 
 /// Keys that are not written as their character.
 const NAMES: [(&str, KeyCode); 15] = [
@@ -34,6 +34,9 @@ pub fn parse_key(text: &str) -> Option<Key> {
 /// Returns the name of a key.
 pub fn key_name(key: Key) -> String {
     let named = NAMES.iter().find(|(_, code)| *code == key.code);
-    let name = named.map_or_else(|| key.code.to_string(), |(name, _)| (*name).to_owned());
+    let name = match (named, key.code) {
+        (None, KeyCode::Char(character)) => character.to_string(),
+        _ => named.map_or("", |(name, _)| name).to_owned(),
+    };
     format!("{}{}{name}", if key.ctrl { "ctrl-" } else { "" }, if key.alt { "alt-" } else { "" })
 }

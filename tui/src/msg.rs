@@ -1,37 +1,25 @@
-//! Messages between the core, the poller and the terminal: events ([`Msg`]) and requests ([`Cmd`], [`PollerCommand`]).
+//! Messages to the core ([`Msg`]) and its requests ([`Cmd`]).
 //!
 //! ```text
-//!   input thread ──Msg──► core: update(model, msg) ──Cmd──► shell: copy, export, suspend, quit
-//!   poller       ──Msg──►                          └─PollerCommand─► poller
+//!   terminal, clock  ──Msg──►                          ┌──Cmd──► event loop: copy, export, suspend, quit
+//!   poller, recorder ──Msg──► core: update(model, msg) ┼──Cmd──► poller, recorder
+//!   command runner   ──Msg──►                          └──Cmd──► command runner
 //! ```
 //!
-//! The core never waits: the result of a request arrives later as messages, or as [`Msg::Failed`]. A
-//! [`DisplayedContent`] replaces the previous one. Equal [`DataRequest`]s are sent only once while a request is
-//! running.
+//! The core never waits: the result of a request arrives later as messages.
 
-use std::sync::Arc;
-
-pub use crossterm::event::KeyCode;
-use kr_client::admin::TopicPartition;
 use kr_records::search::SearchRequest;
-use kr_wire::ids::NodeId;
-use serde::{Deserialize, Serialize};
-use serde_with::As;
 
 use crate::act::{ChangeRequest, Command, CommandResult};
-use crate::displayed::DisplayedContent;
-use crate::event::Event;
+use crate::cluster_update::ClusterUpdate;
 use crate::export::format::ExportFormat;
-use crate::model::cluster_state::ClusterState;
 use crate::model::contexts::ContextSummary;
-use crate::model::lab::Node;
-use crate::model::playback::{PlaybackPosition, Recording};
 use crate::model::records::SearchUpdate;
-use crate::model::unrecorded::UnrecordedObservation;
-use crate::probe::report::Report;
-use crate::requests::{Failure, TrafficSummary};
-use crate::snapshot::{Observation, Time};
-use crate::stored_as::KeyNumber;
+use crate::poller::PollerCommand;
+use crate::recording::RecordedMessage;
+use crate::recording::input::{Key, Mouse};
+use crate::recording::playback::{PlaybackRequest, RecorderUpdate};
+use crate::snapshot::Time;
 
 /// Maximum number of characters copied to the clipboard. Many terminals ignore longer texts.
 pub const COPY_MAX: usize = 70_000;
@@ -54,92 +42,50 @@ pub enum Msg {
     },
     /// Current time, about once a second. The core has no other clock.
     Tick(Time),
-    /// Part of the cluster's state was observed.
-    Observed(Observation),
-    /// The cluster changed. Events are in the order in which they happened, as far as known.
-    Events(Vec<Event>),
-    /// A request failed. Data from earlier responses is kept, and its age is shown.
-    Failed(Failure),
-    /// Recent requests and their cost, about once per second.
-    Traffic(TrafficSummary),
-    /// Changes before the start; for the recording only, because their events also arrive as [`Msg::Events`].
-    Past(Vec<PastState>),
-    /// State at a requested time, or the next state of a playing recording.
-    Shown(PlaybackState),
-    /// The recording of this session started or ended.
-    Recording(Recording),
+    /// New information about the cluster arrived.
+    Cluster(ClusterUpdate),
+    /// The recorder found a moment, or its file changed.
+    Recorder(RecorderUpdate),
     /// A command ended.
     CommandEnded(RunningCommand, CommandResult),
-    /// A fault is being injected into the development cluster, or undone, since this time.
-    FaultInjected(Time, ChangeRequest),
-    /// State of the nodes, or the reason for a failure.
-    Nodes(Time, Result<Vec<Node>, Arc<str>>),
-    /// Report of the Lab's probe.
-    Probe(Box<Report>),
     /// Report of a search for records.
     Records(SearchUpdate),
     /// Contexts of the configuration, or the reason why it cannot be read.
     Contexts(Result<Vec<ContextSummary>, String>),
     /// The connection to the selected context failed for this reason.
     ContextFailed(String),
-    /// Data that recordings do not contain was observed at this time.
-    Unrecorded(Time, UnrecordedObservation),
     /// The program should end because of SIGTERM or SIGHUP.
     Stop,
 }
 
-/// Pressed key with its modifiers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Key {
-    /// Key without modifiers, except that characters include shift.
-    #[serde(with = "As::<KeyNumber>")]
-    pub code: KeyCode,
-    /// True if the control key was pressed.
-    pub ctrl: bool,
-    /// True if the alt key was pressed.
-    pub alt: bool,
+impl Msg {
+    /// Returns the message for the recorder, or `None` if messages of this kind are not recorded.
+    pub fn to_recorded(&self) -> Option<RecordedMessage> {
+        Some(match self {
+            Self::Key(key) => RecordedMessage::Key(*key),
+            Self::Mouse(mouse) => RecordedMessage::Mouse(*mouse),
+            Self::Paste(text) => RecordedMessage::Paste(text.clone()),
+            Self::Resize { columns, rows } => RecordedMessage::Resize { columns: *columns, rows: *rows },
+            Self::Tick(now) => RecordedMessage::Tick(*now),
+            Self::Cluster(update) => RecordedMessage::Cluster(update.clone()),
+            // The effects of commands are recorded as events. The content of topics must not be stored.
+            Self::CommandEnded(..) | Self::Records(_) => return None,
+            Self::Recorder(_) | Self::Contexts(_) | Self::ContextFailed(_) | Self::Stop => return None,
+        })
+    }
 }
 
-/// Mouse event. Positions are columns and rows from 0 and may be outside the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mouse {
-    /// Kind of mouse event.
-    pub what: MouseAction,
-    /// Column.
-    pub column: u16,
-    /// Row.
-    pub row: u16,
-}
-
-/// Presses and wheel movements. The terminal handles moves and drags.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum MouseAction {
-    /// Press of the left button.
-    Press,
-    /// Wheel turned away from the user.
-    WheelUp,
-    /// Wheel turned towards the user.
-    WheelDown,
-}
-
-/// State of the cluster at a time before the start, from the metadata log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PastState {
-    /// Time.
-    pub at: Time,
-    /// Changes of the snapshot at this moment.
-    pub seen: Vec<Observation>,
-    /// Events at this moment.
-    pub events: Vec<Event>,
-}
-
-/// State of the cluster at a requested time.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PlaybackState {
-    /// Snapshot, whose clock shows that time.
-    pub cluster_state: Arc<ClusterState>,
-    /// Requested time; absent while a recording plays.
-    pub wanted: Option<PlaybackPosition>,
+impl From<RecordedMessage> for Msg {
+    fn from(recorded: RecordedMessage) -> Self {
+        match recorded {
+            RecordedMessage::Key(key) => Self::Key(key),
+            RecordedMessage::Mouse(mouse) => Self::Mouse(mouse),
+            RecordedMessage::Paste(text) => Self::Paste(text),
+            RecordedMessage::Resize { columns, rows } => Self::Resize { columns, rows },
+            RecordedMessage::Tick(now) => Self::Tick(now),
+            RecordedMessage::Cluster(update) => Self::Cluster(update),
+        }
+    }
 }
 
 /// Request of the core to the rest of the program.
@@ -147,6 +93,8 @@ pub struct PlaybackState {
 pub enum Cmd {
     /// Sends a request to the poller.
     Poll(PollerCommand),
+    /// Sends a request to the command runner.
+    Task(TaskCommand),
     /// Copies text to the clipboard (OSC 52).
     Copy(String),
     /// Writes the page to a new file in the working directory.
@@ -163,26 +111,9 @@ pub enum Cmd {
     Quit,
 }
 
-/// Request to the recording.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PlaybackRequest {
-    /// Shows the state at this time. Playback pauses there.
-    Show(PlaybackPosition),
-    /// Continues playback from the displayed time.
-    Play,
-    /// Pauses playback.
-    Hold,
-    /// Starts or stops the recording of this session.
-    Record(bool),
-}
-
-/// Request to the poller.
+/// Request to the command runner.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PollerCommand {
-    /// Sets the displayed content. It replaces the previous one.
-    Focus(DisplayedContent),
-    /// Sends a single request soon.
-    Ask(DataRequest),
+pub enum TaskCommand {
     /// Runs a command.
     Act(RunningCommand),
     /// Starts or stops the probe.
@@ -191,21 +122,6 @@ pub enum PollerCommand {
     Search(u64, Box<SearchRequest>),
     /// Cancels the search for records.
     CancelSearch,
-}
-
-/// Single request.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DataRequest {
-    /// All data, because the user asked for a refresh.
-    Everything,
-    /// Leader epochs of a partition.
-    Epochs(TopicPartition),
-    /// Connection attempt to a broker.
-    Reach(NodeId),
-    /// Configs of a topic.
-    Config(Arc<str>),
-    /// `min.insync.replicas` of topics.
-    Minimums(Vec<Arc<str>>),
 }
 
 /// Command that is being executed, either as a dry run or after the user confirmed it.

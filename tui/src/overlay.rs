@@ -11,7 +11,9 @@ use crate::export::format::ExportFormat;
 use crate::model::scope::Scope;
 use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, Screen};
-use crate::msg::{Cmd, Key, KeyCode, PlaybackRequest};
+use crate::msg::Cmd;
+use crate::recording::input::{Key, KeyCode};
+use crate::recording::playback::PlaybackRequest;
 use crate::{change_dialog, context_switch, record_browser, stray_text, text_input, update};
 
 /// Handles a key while an overlay is open.

@@ -1,16 +1,17 @@
 //! Owner of the Kafka client. Runs the scheduled polls, follows the metadata log if that is allowed, and reports
-//! observations, events and failures to the core.
+//! observations, events and failures.
 //!
 //! The decisions are made elsewhere: [`crate::poll_schedule`] determines the time of polls, [`convert`] interprets
 //! responses, [`crate::event_detector`] and [`crate::observe`] find changes. Failures are reported and never end the
 //! poller.
 //!
 //! ```text
-//!   Intent ──► run ──Start(poll)──► a task with the client ──Answer──► run ──Msg──► core
-//!               ▲                                                       │
-//!               └── polls: pace, budget, cancellation ◄── tap, ended ◄──┘
+//!   PollerCommand ──► run ──Start(poll)──► a task with the client ──FinishedPoll──► run ──► ClusterUpdate
+//!                      ▲                                                             │
+//!                      └───── schedule: pace, budget, cancellation ◄── tap, ended ◄──┘
 //! ```
 
+mod command;
 pub mod convert;
 pub mod diagnosis;
 mod exact;
@@ -18,7 +19,6 @@ pub mod groups;
 pub mod hedge;
 pub mod observer;
 mod polls;
-pub mod records;
 pub mod requests;
 mod results;
 mod throughput;
@@ -40,11 +40,11 @@ use tokio::task::AbortHandle;
 use tokio::time::{sleep, sleep_until};
 
 use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
 use crate::displayed::DisplayedContent;
 use crate::event::Event;
 use crate::event_detector::EventDetector;
 use crate::model::unrecorded::UnrecordedObservation;
-use crate::msg::{DataRequest, Msg, PollerCommand};
 use crate::poll_schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
@@ -58,11 +58,13 @@ use throughput_scan::{ThroughputRequest, ThroughputScan, TopicLogs};
 use topic_configs::TopicConfigs;
 use traffic::{RequestMeter, RequestTotals};
 
+pub use command::{DataRequest, PollerCommand};
+
 /// Maximum number of responses that wait to be processed.
 const ANSWERS: usize = 256;
 
 /// Maximum time for one request. Polls repeat, so longer waits do not help.
-const REQUEST_WAIT: Duration = Duration::from_secs(3);
+pub const REQUEST_WAIT: Duration = Duration::from_secs(3);
 
 /// Maximum time for one poll with all its requests.
 const POLL_TIMEOUT: Duration = Duration::from_secs(6);
@@ -98,7 +100,7 @@ impl PollOptions {
 pub async fn run(
     options: PollOptions,
     mut intents: mpsc::UnboundedReceiver<PollerCommand>,
-    sender: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<ClusterUpdate>,
 ) {
     let meter = RequestMeter::default();
     let mut client_options = options.client.clone();
@@ -145,7 +147,7 @@ pub async fn run(
 async fn connect(
     options: &Options,
     intents: &mut mpsc::UnboundedReceiver<PollerCommand>,
-    sender: &mpsc::Sender<Msg>,
+    sender: &mpsc::Sender<ClusterUpdate>,
 ) -> Option<(Client, Option<DisplayedContent>)> {
     let mut focus = None;
     for attempt in 0.. {
@@ -160,7 +162,7 @@ async fn connect(
             error: convert::chain(&error),
             is_total: true,
         };
-        sender.send(Msg::Failed(failed)).await.ok()?;
+        sender.send(ClusterUpdate::Failed(failed)).await.ok()?;
         let pause = sleep(CONNECT_PAUSES[attempt.min(CONNECT_PAUSES.len() - 1)]);
         tokio::pin!(pause);
         loop {
@@ -170,7 +172,7 @@ async fn connect(
                     // Keep the displayed content. Single requests are dropped, because the user can repeat them.
                     PollerCommand::Focus(wanted) => focus = Some(wanted),
                     PollerCommand::Ask(DataRequest::Everything) => break,
-                    _ => {}
+                    PollerCommand::Ask(_) => {}
                 },
             }
         }
@@ -208,7 +210,7 @@ struct Poller {
     calls: Vec<CallLine>,
     budget: Budget,
     answers: mpsc::Sender<FinishedPoll>,
-    sender: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<ClusterUpdate>,
     tasks: BTreeMap<PollTask, (u64, AbortHandle)>,
     serial: u64,
     asked: BTreeMap<PollTask, DataRequest>,
@@ -246,7 +248,7 @@ impl Poller {
         options: &PollOptions,
         meter: RequestMeter,
         answers: mpsc::Sender<FinishedPoll>,
-        sender: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<ClusterUpdate>,
     ) -> Self {
         Self {
             client,
@@ -494,7 +496,7 @@ impl Poller {
         }
     }
 
-    /// Processes an intent of the core.
+    /// Processes a request to the poller.
     async fn wanted(&mut self, intent: PollerCommand) -> bool {
         match intent {
             PollerCommand::Focus(focus) => {
@@ -517,11 +519,6 @@ impl Poller {
                 true
             }
             PollerCommand::Ask(request) => self.ask(request),
-            // These are handled by [`crate::command_runner`] before they reach the poller.
-            PollerCommand::Act(_)
-            | PollerCommand::Probe(_)
-            | PollerCommand::Search(..)
-            | PollerCommand::CancelSearch => true,
         }
     }
 
@@ -572,7 +569,7 @@ impl Poller {
             recorded: None,
             calls: std::mem::take(&mut self.calls),
         };
-        self.sender.send(Msg::Traffic(traffic)).await.is_ok()
+        self.sender.send(ClusterUpdate::Traffic(traffic)).await.is_ok()
     }
 }
 

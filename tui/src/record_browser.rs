@@ -1,5 +1,5 @@
 //! Keys of the records page: search, start position, following, paging and copying. Pure: the search itself runs in
-//! [`crate::poller::records`].
+//! [`crate::record_search`].
 //!
 //! A search lives as long as its page is in the path. [`synchronize`] starts and cancels it, whichever key opened or
 //! left the page.
@@ -22,8 +22,9 @@ use crate::model::record_detail::RecordDetail;
 use crate::model::records::{RecordBrowser, RecordField, SearchState, SearchUpdate};
 use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, clock};
-use crate::msg::{COPY_MAX, Cmd, Key, KeyCode, Mouse, Msg, PollerCommand};
+use crate::msg::{COPY_MAX, Cmd, Msg, TaskCommand};
 use crate::record_layout::RecordPanes;
+use crate::recording::input::{Key, KeyCode, Mouse};
 use crate::text_input;
 
 /// Starts or cancels the search according to the page, and prepares the visible rows and the selected record.
@@ -38,7 +39,7 @@ pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
         return Vec::new();
     }
     let Some(RecordSource { topic, partition }) = source else {
-        return model.records.take().map_or(Vec::new(), |_| vec![Cmd::Poll(PollerCommand::CancelSearch)]);
+        return model.records.take().map_or(Vec::new(), |_| vec![Cmd::Task(TaskCommand::CancelSearch)]);
     };
     // A record that was open at an earlier visit is no longer in memory.
     model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
@@ -108,7 +109,7 @@ fn search(model: &mut Model, request: SearchRequest, from: Option<(String, Start
         return Vec::new();
     }
     model.records = Some(browser);
-    vec![Cmd::Poll(PollerCommand::Search(serial, Box::new(request)))]
+    vec![Cmd::Task(TaskCommand::Search(serial, Box::new(request)))]
 }
 
 /// Repeats the search from its first page, after a change to it.
@@ -191,7 +192,7 @@ fn stop(model: &mut Model) -> Vec<Cmd> {
     if let Some(browser) = &mut model.records {
         (browser.latest.state, browser.held, browser.as_of) = (SearchState::Stopped, None, model.clock);
     }
-    vec![Cmd::Poll(PollerCommand::CancelSearch)]
+    vec![Cmd::Task(TaskCommand::CancelSearch)]
 }
 
 fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {

@@ -9,17 +9,15 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 
 use crate::command_runner::{self, CommandRunner};
+use crate::inbox::{self, Inbox};
 use crate::model::cluster_state::ClusterState;
 use crate::model::contexts::ContextSummary;
-use crate::model::playback::PlaybackPosition;
 use crate::model::{Model, Settings};
-use crate::msg::{Msg, PollerCommand};
-use crate::poller::{self, PollOptions};
-use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore, ScreenState};
+use crate::msg::TaskCommand;
+use crate::poller::PollerCommand;
+use crate::recording::playback::PlaybackPosition;
+use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore};
 use crate::snapshot::Time;
-
-/// Capacity of a queue of messages to the core. Senders wait while it is full.
-pub(crate) const MESSAGES: usize = 1_024;
 
 /// Means to observe and change a cluster.
 #[derive(Clone)]
@@ -45,9 +43,11 @@ pub trait Contexts: Send + Sync + 'static {
 /// Threads of one cluster or recording. Dropping the session ends them.
 pub(crate) struct Session {
     /// Messages of the threads. Dropped first, because the recorder may be waiting to send one.
-    pub messages: mpsc::Receiver<Msg>,
+    pub inbox: Inbox,
     /// Requests to the poller.
-    pub intents: mpsc::UnboundedSender<PollerCommand>,
+    pub polls: mpsc::UnboundedSender<PollerCommand>,
+    /// Requests to the command runner.
+    pub tasks: mpsc::UnboundedSender<TaskCommand>,
     /// Recorder or player.
     pub recorder: Recorder,
 }
@@ -55,17 +55,22 @@ pub(crate) struct Session {
 impl Session {
     /// Starts to observe a cluster. The poller has its own thread, so that large responses do not delay keys.
     pub fn live(model: &Model, access: ClusterAccess, store: Option<RecordingStore>) -> io::Result<Self> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let (sender, messages) = mpsc::channel(MESSAGES);
-        let (intents, wanted) = mpsc::unbounded_channel();
-        let ClusterAccess { settings, client, runner } = access;
-        let screen_state = ScreenState { settings, size: model.size, cluster_state: (*model.live).clone() };
-        let recorder = Recorder::record(screen_state, store, sender.clone())?;
-        let (runtime, options) = (runtime?, PollOptions::new(client.clone()));
-        let poll = move |wanted, sender| poller::run(options, wanted, sender);
-        let thread = std::thread::Builder::new().name("kr-tui-poll".to_owned());
-        thread.spawn(move || runtime.block_on(command_runner::run(runner, client, wanted, sender, poll)))?;
-        Ok(Self { messages, intents, recorder })
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (outbox, inbox) = inbox::queues();
+        let (polls, wanted_polls) = mpsc::unbounded_channel();
+        let (tasks, wanted_tasks) = mpsc::unbounded_channel();
+        let recorder = Recorder::record(model.recorded_state(), store, outbox.recorder.clone())?;
+        let work = move || {
+            runtime.block_on(command_runner::run(
+                access.runner,
+                access.client,
+                wanted_polls,
+                wanted_tasks,
+                outbox,
+            ))
+        };
+        std::thread::Builder::new().name("kr-tui-poll".to_owned()).spawn(work)?;
+        Ok(Self { inbox, polls, tasks, recorder })
     }
 
     /// Prepares the model for a recording, and starts to play it from a time on.
@@ -79,8 +84,8 @@ impl Session {
         let zone = model.live.zone.clone();
         let mut cluster_at = |at: Time| {
             let damaged = |error: RecordingError| io::Error::new(io::ErrorKind::InvalidData, error);
-            let screen_state = buffer.reader_at(PlaybackPosition::at(at)).map_err(damaged)?.screen_state;
-            let mut cluster = ClusterState { zone: zone.clone(), ..screen_state.cluster_state };
+            let recorded_state = buffer.reader_at(PlaybackPosition::at(at)).map_err(damaged)?.state;
+            let mut cluster = ClusterState { zone: zone.clone(), ..recorded_state.cluster_state };
             cluster.settle();
             io::Result::Ok(Arc::new(cluster))
         };
@@ -89,9 +94,9 @@ impl Session {
         model.playback.moment = Some(PlaybackPosition::at(from));
         model.playback.replay = Some(speed);
         model.playback.is_playing = true;
-        let (sender, messages) = mpsc::channel(MESSAGES);
-        // A replay has no poller.
-        let (intents, _) = mpsc::unbounded_channel();
-        Ok(Self { messages, intents, recorder: Recorder::play(buffer, from, speed, sender)? })
+        let (outbox, inbox) = inbox::queues();
+        // A replay has no poller and runs no commands.
+        let (polls, tasks) = (mpsc::unbounded_channel().0, mpsc::unbounded_channel().0);
+        Ok(Self { inbox, polls, tasks, recorder: Recorder::play(buffer, from, speed, outbox.recorder)? })
     }
 }

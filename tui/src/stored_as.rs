@@ -5,9 +5,7 @@
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use crossterm::event::KeyCode;
-use serde::de::{EnumAccess, Error as _, VariantAccess, Visitor};
-use serde::ser::Error as _;
+use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_with::de::DeserializeAsWrap;
 use serde_with::ser::SerializeAsWrap;
@@ -70,48 +68,17 @@ impl<'de, T, E: Deserialize<'de>, A: DeserializeAs<'de, T>> DeserializeAs<'de, R
     }
 }
 
-/// Keys that the program uses, besides characters. Recordings contain their positions, so new ones belong at the end.
-const KEYS: [KeyCode; 14] = {
-    use KeyCode::*;
-    [Enter, Esc, Tab, BackTab, Backspace, Delete, Up, Down, Left, Right, Home, End, PageUp, PageDown]
-};
+/// Stores a character as its code point instead of a string.
+pub struct CodePoint;
 
-/// Returns true if the program uses this key, so that recordings can store it.
-pub fn is_known_key(code: KeyCode) -> bool {
-    matches!(code, KeyCode::Char(_)) || KEYS.contains(&code)
-}
-
-/// Stores a character as 0 and its code point, and any other key as its position in [`KEYS`], starting at 1.
-pub struct KeyNumber;
-
-impl SerializeAs<KeyCode> for KeyNumber {
-    fn serialize_as<S: Serializer>(code: &KeyCode, serializer: S) -> Result<S::Ok, S::Error> {
-        if let KeyCode::Char(character) = code {
-            return (0_u32, u32::from(*character)).serialize(serializer);
-        }
-        let index = KEYS.iter().position(|key| key == code).ok_or_else(|| S::Error::custom("unknown key"))?;
-        (index + 1).serialize(serializer)
+impl SerializeAs<char> for CodePoint {
+    fn serialize_as<S: Serializer>(character: &char, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u32(u32::from(*character))
     }
 }
 
-impl<'de> DeserializeAs<'de, KeyCode> for KeyNumber {
-    fn deserialize_as<D: Deserializer<'de>>(deserializer: D) -> Result<KeyCode, D::Error> {
-        deserializer.deserialize_enum("KeyCode", &[], Self)
-    }
-}
-
-impl<'de> Visitor<'de> for KeyNumber {
-    type Value = KeyCode;
-
-    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("a key")
-    }
-
-    fn visit_enum<A: EnumAccess<'de>>(self, data: A) -> Result<KeyCode, A::Error> {
-        let code = match data.variant::<usize>()? {
-            (0, character) => char::from_u32(character.newtype_variant()?).map(KeyCode::Char),
-            (number, _) => KEYS.get(number - 1).copied(),
-        };
-        code.ok_or_else(|| A::Error::custom("unknown key"))
+impl<'de> DeserializeAs<'de, char> for CodePoint {
+    fn deserialize_as<D: Deserializer<'de>>(deserializer: D) -> Result<char, D::Error> {
+        char::from_u32(u32::deserialize(deserializer)?).ok_or_else(|| D::Error::custom("invalid character"))
     }
 }

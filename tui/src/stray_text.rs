@@ -6,7 +6,7 @@
 use crate::commands::{COMMANDS, Command, CommandRisk};
 use crate::key_names::key_name;
 use crate::model::{Model, Overlay, StrayText};
-use crate::msg::{Key, KeyCode};
+use crate::recording::input::{Key, KeyCode};
 use crate::snapshot::Time;
 
 /// Pause in milliseconds after which keys are commands again. The clock advances only once per second.

@@ -29,8 +29,8 @@ use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
 use crate::model::Model;
-use crate::msg::{COPY_MAX, Key, Mouse, MouseAction, Msg};
-use crate::stored_as::is_known_key;
+use crate::msg::{COPY_MAX, Msg};
+use crate::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use crate::view;
 
 /// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.
@@ -286,12 +286,9 @@ pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
 fn message(event: Event) -> Option<Msg> {
     match event {
         Event::Key(key) if key.kind != KeyEventKind::Release => {
-            if !is_known_key(key.code) {
-                return None;
-            }
             let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
             let alt = key.modifiers.contains(KeyModifiers::ALT);
-            Some(Msg::Key(Key { code: key.code, ctrl, alt }))
+            Some(Msg::Key(Key { code: key_code(key.code)?, ctrl, alt }))
         }
         Event::Mouse(mouse) => {
             let what = match mouse.kind {
@@ -306,4 +303,27 @@ fn message(event: Event) -> Option<Msg> {
         Event::Resize(columns, rows) => Some(Msg::Resize { columns, rows }),
         Event::Key(_) | Event::FocusGained | Event::FocusLost => None,
     }
+}
+
+/// Converts a key of the terminal; `None` if the program does not use it.
+fn key_code(code: crossterm::event::KeyCode) -> Option<KeyCode> {
+    use crossterm::event::KeyCode as Pressed;
+    Some(match code {
+        Pressed::Char(character) => KeyCode::Char(character),
+        Pressed::Enter => KeyCode::Enter,
+        Pressed::Esc => KeyCode::Esc,
+        Pressed::Tab => KeyCode::Tab,
+        Pressed::BackTab => KeyCode::BackTab,
+        Pressed::Backspace => KeyCode::Backspace,
+        Pressed::Delete => KeyCode::Delete,
+        Pressed::Up => KeyCode::Up,
+        Pressed::Down => KeyCode::Down,
+        Pressed::Left => KeyCode::Left,
+        Pressed::Right => KeyCode::Right,
+        Pressed::Home => KeyCode::Home,
+        Pressed::End => KeyCode::End,
+        Pressed::PageUp => KeyCode::PageUp,
+        Pressed::PageDown => KeyCode::PageDown,
+        _ => return None,
+    })
 }

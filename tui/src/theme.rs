@@ -9,6 +9,7 @@ use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
 
 use crate::escape::escaped;
+use crate::model::alarms::Severity;
 
 pub use symbols::Symbols;
 
@@ -301,6 +302,15 @@ pub enum Tone {
     Bad,
     /// Leader.
     Leader,
+}
+
+impl From<Severity> for Tone {
+    fn from(severity: Severity) -> Self {
+        match severity {
+            Severity::Warning => Self::Warn,
+            Severity::Critical => Self::Bad,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,15 +1,14 @@
 //! Navigation in time: pause, move by columns, events and bookmarks, and return to the present. Pure: this module
-//! determines the moment to show, and its state arrives later as [`Msg::Shown`].
-//!
-//! [`Msg::Shown`]: crate::msg::Msg::Shown
+//! determines the moment to show, and its state arrives later as a message from the recorder.
 
 use std::sync::Arc;
 
 use crate::layout;
 use crate::model::cluster_state::ClusterState;
-use crate::model::playback::{PlaybackPosition, Scale};
+use crate::model::playback::Scale;
 use crate::model::{Model, clock};
-use crate::msg::{Cmd, PlaybackRequest, PlaybackState};
+use crate::msg::Cmd;
+use crate::recording::playback::{PlaybackPosition, PlaybackRequest, PlaybackState};
 use crate::snapshot::{Source, Time};
 
 /// Pauses or resumes updates of the screen, or the playback of a recording.

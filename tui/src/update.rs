@@ -8,17 +8,22 @@ use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
 use crate::act::form::FormKind;
-use crate::act::{ChangeRequest, Fault, RiskLevel, menu};
+use crate::act::{ChangeRequest, RiskLevel, menu};
+use crate::cluster_update::ClusterUpdate;
 use crate::commands::{self, Command, CommandAction};
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
 use crate::layout::{self, Areas};
 use crate::model::cluster_state::ClusterState;
 use crate::model::filter::Filter;
+use crate::model::lab::Fault;
 use crate::model::table::{Column, Entity};
 use crate::model::{Model, Overlay, Page, Screen, events};
-use crate::msg::{Cmd, DataRequest, Key, KeyCode, Mouse, MouseAction, Msg, PollerCommand};
+use crate::msg::{Cmd, Msg, TaskCommand};
+use crate::poller::{DataRequest, PollerCommand};
 use crate::record_layout::RecordPanes;
+use crate::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use crate::recording::playback::RecorderUpdate;
 use crate::snapshot::{Observation, Time};
 use crate::{
     change_dialog, cli_equivalent, context_switch, overlay, page_needs, record_browser, stray_text,
@@ -55,54 +60,62 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         Msg::Paste(_) => {}
         Msg::Resize { columns, rows } => model.size = (columns, rows),
         Msg::Tick(now) => tick(model, now),
-        Msg::Observed(observation) => {
+        Msg::Cluster(update) => return apply_update(model, update),
+        Msg::Recorder(RecorderUpdate::Shown(shown)) => time_travel::show_state(model, shown),
+        Msg::Recorder(RecorderUpdate::Recording(recording)) => {
+            if let Some(error) = &recording.error {
+                model.show_notice(error.to_string());
+            }
+            model.playback.recording = recording;
+        }
+        Msg::CommandEnded(command_run, ran) => return change_dialog::ended(model, &command_run, ran),
+        Msg::Records(update) => record_browser::updated(model, update),
+        Msg::Contexts(contexts) => context_switch::listed(model, contexts),
+        Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
+        Msg::Stop => return vec![Cmd::Quit],
+    }
+    Vec::new()
+}
+
+/// Applies new information about the cluster to the live state.
+fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
+    match update {
+        ClusterUpdate::Observed(observation) => {
             model.is_stale |= changes_rows(model, &observation);
             live_state(model).observe(observation);
             // Unchanged topics do not affect the lists.
             model.is_stale |= !model.live.is_counted;
         }
-        Msg::Events(events) => {
+        ClusterUpdate::Events(events) => {
             model.is_stale = true;
             let suspects = suspects(&events).into_iter().map(DataRequest::Reach);
             let asks = suspects.chain(elected(model, &events).map(DataRequest::Epochs)).collect::<Vec<_>>();
             live_state(model).apply_events(events);
             return asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect();
         }
-        Msg::Failed(failure) => live_state(model).fail(failure),
-        Msg::Traffic(traffic) => live_state(model).record_traffic(traffic),
-        Msg::Shown(shown) => time_travel::show_state(model, shown),
-        Msg::Recording(recording) => {
-            if let Some(error) = &recording.error {
-                model.show_notice(error.to_string());
-            }
-            model.playback.recording = recording;
-        }
+        ClusterUpdate::Failed(failure) => live_state(model).fail(failure),
+        ClusterUpdate::Traffic(traffic) => live_state(model).record_traffic(traffic),
         // The events arrived separately; the rest is only for the recording.
-        Msg::Past(_) => {}
-        Msg::CommandEnded(command_run, ran) => return change_dialog::ended(model, &command_run, ran),
-        Msg::FaultInjected(at, change) => {
+        ClusterUpdate::Past(_) => {}
+        ClusterUpdate::FaultInjected(at, fault, node) => {
             model.is_stale = true;
-            live_state(model).inject_fault(at, &change);
+            live_state(model).inject_fault(at, fault, node);
         }
-        Msg::Nodes(at, nodes) => {
+        ClusterUpdate::Nodes(at, nodes) => {
             live_state(model).lab.observe(at, nodes);
             if model.screen() == Screen::Lab {
                 model.rebuild();
             }
         }
-        Msg::Probe(report) => {
+        ClusterUpdate::Probe(report) => {
             if model.has_probe {
                 live_state(model).lab.probe = Some(*report);
             }
         }
-        Msg::Unrecorded(at, seen) => {
+        ClusterUpdate::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
             live_state(model).unrecorded.observe(at, seen);
         }
-        Msg::Records(update) => record_browser::updated(model, update),
-        Msg::Contexts(contexts) => context_switch::listed(model, contexts),
-        Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
-        Msg::Stop => return vec![Cmd::Quit],
     }
     Vec::new()
 }
@@ -506,7 +519,7 @@ fn probe(model: &mut Model) -> Vec<Cmd> {
         live_state(model).lab.probe = None;
     }
     model.show_notice(if model.has_probe { "probe started" } else { "probe stopped" });
-    vec![Cmd::Poll(PollerCommand::Probe(model.has_probe))]
+    vec![Cmd::Task(TaskCommand::Probe(model.has_probe))]
 }
 
 fn copy_name(model: &mut Model) -> Vec<Cmd> {

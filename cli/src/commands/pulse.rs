@@ -3,23 +3,24 @@
 
 mod metrics;
 
+use kr_tui::cluster_update::ClusterUpdate;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_client::admin::TopicPartition;
 use kr_client::health::{FaultTolerance, StuckRebalance};
 use kr_tui::displayed::DisplayedContent;
 use kr_tui::model::alarms::alarms;
 use kr_tui::model::cluster_state::ClusterState;
+use kr_tui::model::cluster_state::quorum::{is_current, lag, metadata_lag};
 use kr_tui::model::health::Health;
-use kr_tui::model::quorum::{is_current, lag};
-use kr_tui::model::{brokers, partitions};
-use kr_tui::msg::{Msg, PollerCommand};
+use kr_tui::poller::PollerCommand;
 use kr_tui::poller::{self, PollOptions, diagnosis};
 use kr_tui::requests::Purpose;
 use kr_tui::snapshot::{Observation, ObservedValue, Search, Source, Time, UnknownReason};
 use kr_tui::{line, why};
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, PartitionId};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
@@ -182,13 +183,13 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
     while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
         let until = grace.map_or(end, |grace| grace.min(end));
         match tokio::time::timeout_at(until, messages.recv()).await {
-            Ok(Some(Msg::Observed(seen))) => {
+            Ok(Some(ClusterUpdate::Observed(seen))) => {
                 has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
                 cluster.observe(seen);
                 cluster.settle();
             }
-            Ok(Some(Msg::Events(events))) => cluster.apply_events(events),
-            Ok(Some(Msg::Failed(failed))) => {
+            Ok(Some(ClusterUpdate::Events(events))) => cluster.apply_events(events),
+            Ok(Some(ClusterUpdate::Failed(failed))) => {
                 let error = failed.error.to_string();
                 if failed.purpose == Purpose::Quorum {
                     quorum_failure = Some(error.clone());
@@ -316,20 +317,21 @@ fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
         leads: load.leads,
         replicas: load.replicas,
         lagging: load.lagging,
-        metadata_lag: brokers::metadata_lag(cluster, id),
+        metadata_lag: metadata_lag(cluster, id),
     }
 }
 
 fn worst_partitions(cluster: &ClusterState) -> Vec<UnhealthyPartition> {
-    let mut ill: Vec<_> = (partitions::PARTITIONS.rows)(cluster)
-        .into_iter()
-        .map(|row| (partitions::health(cluster, row), row))
-        .filter(|(health, _)| health.is_problem())
-        .collect();
-    ill.sort_by_key(|(health, row)| (std::cmp::Reverse(*health), *row));
+    let mut ill = Vec::new();
+    for index in 0..cluster.topics.len() {
+        let Some(summary) = cluster.summary(index) else { continue };
+        let problems = summary.unhealthy().iter().filter(|(_, health)| health.is_problem());
+        ill.extend(problems.map(|(number, health)| (*health, index, *number)));
+    }
+    ill.sort_unstable_by_key(|(health, index, number)| (std::cmp::Reverse(*health), *index, *number));
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
-    let row = |(health, row): (Health, _)| {
-        let topic_partition = partitions::topic_partition(cluster, row)?;
+    let row = |(health, index, number): (Health, usize, PartitionId)| {
+        let topic_partition = TopicPartition::new(Arc::clone(&cluster.topics[index].columns.name), number);
         let partition = cluster.partition(&topic_partition)?;
         Some(UnhealthyPartition {
             topic: topic_partition.topic.to_string(),

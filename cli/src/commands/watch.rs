@@ -4,6 +4,7 @@
 //! It follows the metadata log if that is allowed, and otherwise compares polls. The format of the time shows the
 //! source. If the cluster becomes unreachable, the command continues.
 
+use kr_tui::cluster_update::ClusterUpdate;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use kr_tui::displayed::DisplayedContent;
 use kr_tui::event::{Change, Event, EventKind, EventTime};
 use kr_tui::line::{self, EventLine};
 use kr_tui::model::scope::Scope;
-use kr_tui::msg::{Msg, PollerCommand};
+use kr_tui::poller::PollerCommand;
 use kr_tui::poller::{self, PollOptions};
 use kr_tui::requests::Purpose;
 use kr_tui::snapshot::{Observation, Source, UnknownReason};
@@ -231,14 +232,14 @@ struct Watch<'a> {
 impl Watch<'_> {
     async fn listen(
         &mut self,
-        messages: &mut mpsc::Receiver<Msg>,
+        messages: &mut mpsc::Receiver<ClusterUpdate>,
         context: &mut Context,
     ) -> Result<Exit, CliError> {
         let end = self.args.span.map(|span| Instant::now() + span);
         loop {
             tokio::select! {
-                msg = messages.recv() => match msg {
-                    Some(msg) => self.handle_message(msg, context)?,
+                update = messages.recv() => match update {
+                    Some(update) => self.handle_message(update, context)?,
                     None => return Err(CliError::internal("the poller ended")),
                 },
                 () = wait_until(self.waiting.due) => self.print(context)?,
@@ -253,14 +254,14 @@ impl Watch<'_> {
         }
     }
 
-    fn handle_message(&mut self, msg: Msg, context: &mut Context) -> Result<(), CliError> {
-        for gap in self.gaps_in(&msg) {
+    fn handle_message(&mut self, update: ClusterUpdate, context: &mut Context) -> Result<(), CliError> {
+        for gap in self.gaps_in(&update) {
             if self.gaps.len() < GAPS_MAX && self.gaps.insert(gap.clone()) {
                 context.warn(&format!("warning: {gap}"));
             }
         }
-        match msg {
-            Msg::Events(events) => {
+        match update {
+            ClusterUpdate::Events(events) => {
                 let wanted = |event: &Event| self.wants(event);
                 let events: Vec<Event> = events.into_iter().filter(wanted).collect();
                 self.waiting.add(events, Instant::now());
@@ -269,15 +270,15 @@ impl Watch<'_> {
                     self.print(context)?;
                 }
             }
-            Msg::Failed(failure) if failure.is_total => {
+            ClusterUpdate::Failed(failure) if failure.is_total => {
                 let text = failure.error.to_string();
                 if self.last_problem.as_ref() != Some(&text) {
                     context.note(&format!("no answer from the cluster: {}", escape(&text)));
                     self.last_problem = Some(text);
                 }
             }
-            Msg::Observed(Observation::Hidden(_)) => {}
-            Msg::Observed(_) if self.last_problem.take().is_some() => {
+            ClusterUpdate::Observed(Observation::Hidden(_)) => {}
+            ClusterUpdate::Observed(_) if self.last_problem.take().is_some() => {
                 context.note("the cluster answers again")
             }
             _ => {}
@@ -286,20 +287,22 @@ impl Watch<'_> {
     }
 
     /// Returns the reasons in a message why events may be missing.
-    fn gaps_in(&self, msg: &Msg) -> Vec<String> {
-        match msg {
-            Msg::Observed(Observation::Hidden(seen)) => {
+    fn gaps_in(&self, update: &ClusterUpdate) -> Vec<String> {
+        match update {
+            ClusterUpdate::Observed(Observation::Hidden(seen)) => {
                 let groups = seen.value.groups.iter().filter(|_| self.args.wants_groups());
                 seen.value.topics.iter().chain(groups).map(|hidden| format!("events of {hidden}")).collect()
             }
-            Msg::Observed(Observation::Groups(seen)) => {
+            ClusterUpdate::Observed(Observation::Groups(seen)) => {
                 seen.value.1.iter().map(|gap| format!("events of groups may be missing: {gap}")).collect()
             }
-            Msg::Observed(Observation::Quorum(seen)) => match &seen.value {
+            ClusterUpdate::Observed(Observation::Quorum(seen)) => match &seen.value {
                 Err(gap @ UnknownReason::Denied(_)) => vec![format!("controller changes are unknown: {gap}")],
                 _ => Vec::new(),
             },
-            Msg::Failed(failure) if failure.purpose == Purpose::MetadataLog && self.args.since_start => {
+            ClusterUpdate::Failed(failure)
+                if failure.purpose == Purpose::MetadataLog && self.args.since_start =>
+            {
                 vec![format!("past events may be missing: {}", failure.error)]
             }
             _ => Vec::new(),

@@ -18,10 +18,11 @@ use kr_client::admin::TopicPartition;
 use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};
 use kr_tui::commands::parse_key;
 use kr_tui::event::{Change, Event};
+use kr_tui::inbox::{self, Inbox};
 use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg, PollerCommand};
-use kr_tui::poller::{self, PollOptions};
+use kr_tui::msg::{Cmd, Msg, TaskCommand};
+use kr_tui::poller::PollerCommand;
 use kr_tui::snapshot::Time;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::{command_runner, update, view};
@@ -33,8 +34,9 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Terminal UI without a terminal.
 struct Screen {
     model: Model,
-    messages: mpsc::Receiver<Msg>,
-    wants: mpsc::UnboundedSender<PollerCommand>,
+    messages: Inbox,
+    polls: mpsc::UnboundedSender<PollerCommand>,
+    tasks: mpsc::UnboundedSender<TaskCommand>,
 }
 
 impl Screen {
@@ -56,12 +58,10 @@ impl Screen {
             registry: Ok(None),
             supervisor,
         });
-        let (sender, messages) = mpsc::channel(1024);
-        let (wants, intents) = mpsc::unbounded_channel();
-        let poll = PollOptions::new(client.clone());
-        tokio::spawn(command_runner::run(runner, client, intents, sender, move |intents, sender| {
-            poller::run(poll, intents, sender)
-        }));
+        let (outbox, messages) = inbox::queues();
+        let (polls, wanted_polls) = mpsc::unbounded_channel();
+        let (tasks, wanted_tasks) = mpsc::unbounded_channel();
+        tokio::spawn(command_runner::run(runner, client, wanted_polls, wanted_tasks, outbox));
         let settings = Settings {
             cluster: "test".to_owned(),
             is_dev: true,
@@ -73,13 +73,15 @@ impl Screen {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let mut model = Model::new(settings, theme, ClusterState::default());
         model.size = (120, 60);
-        Self { model, messages, wants }
+        Self { model, messages, polls, tasks }
     }
 
     fn update(&mut self, msg: Msg) {
         for cmd in update::update(&mut self.model, msg) {
-            if let Cmd::Poll(intent) = cmd {
-                self.wants.send(intent).expect("the poller is running");
+            match cmd {
+                Cmd::Poll(command) => self.polls.send(command).expect("the poller is running"),
+                Cmd::Task(task) => self.tasks.send(task).expect("the command runner is running"),
+                _ => {}
             }
         }
     }

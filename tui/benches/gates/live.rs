@@ -7,16 +7,19 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use kr_client::Options;
 use kr_tui::app::GAP;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
+use kr_tui::inbox::{self, Inbox};
 use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg, PollerCommand};
-use kr_tui::poller::{self, PollOptions};
-use kr_tui::recording::{Recorder, ScreenState};
+use kr_tui::msg::{Cmd, Msg};
+use kr_tui::poller::{self, PollOptions, PollerCommand};
+use kr_tui::recording::Recorder;
 use kr_tui::snapshot::Time;
 use kr_tui::terminal::FrameWriter;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::{fold, update_lists};
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc;
 
 use crate::print_figure;
@@ -35,7 +38,9 @@ struct Seen {
 
 /// The parts of `kr tui` around its core, in one thread.
 struct Bench {
-    messages: mpsc::Receiver<Msg>,
+    /// Used only to wait for messages.
+    runtime: Runtime,
+    messages: Inbox,
     sender: mpsc::Sender<Msg>,
     intents: mpsc::UnboundedSender<PollerCommand>,
     model: Model,
@@ -49,11 +54,11 @@ impl Bench {
     fn start(bootstrap: &[String]) -> Self {
         let mut client = Options { client_id: "kr-tui".to_owned(), ..Options::default() };
         client.set_bootstrap(bootstrap).expect("it is an address");
-        let (sender, messages) = mpsc::channel(1024);
+        let (outbox, messages) = inbox::queues();
         let (intents, wanted) = mpsc::unbounded_channel();
-        let (poller_sender, clock) = (sender.clone(), sender.clone());
+        let (poller_sender, sender, clock) = (outbox.cluster, outbox.other.clone(), outbox.other);
         std::thread::spawn(move || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            let runtime = Builder::new_current_thread().enable_all().build();
             runtime.expect("there is a runtime").block_on(poller::run(
                 PollOptions::new(client),
                 wanted,
@@ -68,30 +73,32 @@ impl Bench {
         let theme = Theme { palette: Palette::Dark, glyphs: Glyphs::Unicode, has_256: true };
         let mut model =
             Model::new(Settings::default(), theme, ClusterState { now: now(), ..ClusterState::default() });
-        let screen_state =
-            ScreenState { settings: Settings::default(), size: SIZE, cluster_state: (*model.live).clone() };
-        let recorder = Recorder::record(screen_state, None, sender.clone()).expect("there are threads");
         model.size = SIZE;
+        let recorder =
+            Recorder::record(model.recorded_state(), None, outbox.recorder).expect("there are threads");
+        let runtime = Builder::new_current_thread().build().expect("there is a runtime");
         let (writer, pressed) = (FrameWriter::new(sink(), SIZE).expect("nothing can fail"), Arc::default());
-        Self { messages, sender, intents, model, recorder, writer, pressed }
+        Self { runtime, messages, sender, intents, model, recorder, writer, pressed }
     }
 
     fn run(&mut self, span: Duration, until_known: bool) -> Seen {
         let (mut seen, end) = (Seen::default(), Instant::now() + span);
         while Instant::now() < end && !(until_known && self.model.live.topics_as_of.is_some()) {
-            let Some(first) = self.messages.blocking_recv() else { break };
+            let Some(first) = self.runtime.block_on(self.messages.recv()) else { break };
             let begun = Instant::now();
             let mut keys = 0;
             let mut next = Some(first);
             while let Some(msg) = next {
                 keys += usize::from(matches!(msg, Msg::Key(_)));
-                if let Msg::Traffic(traffic) = &msg {
+                if let Msg::Cluster(ClusterUpdate::Traffic(traffic)) = &msg {
                     seen.requests.push(traffic.requests);
                     seen.bytes += traffic.bytes;
                 }
-                self.recorder.record_message(now(), &msg);
+                if let Some(recorded) = msg.to_recorded() {
+                    self.recorder.record_message(now(), recorded);
+                }
                 send(&self.intents, fold(&mut self.model, msg));
-                next = self.messages.try_recv().ok();
+                next = self.messages.try_recv();
             }
             send(&self.intents, update_lists(&mut self.model));
             self.writer.draw(&self.model).expect("nothing can fail");

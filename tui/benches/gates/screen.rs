@@ -4,19 +4,20 @@ use std::hint::black_box;
 use std::io::sink;
 use std::time::{Duration, Instant};
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::event_detector::EventDetector;
 use kr_tui::model::Model;
 use kr_tui::msg::Msg;
 use kr_tui::poller::convert;
-use kr_tui::recording::{RecordingBuffer, ScreenState};
+use kr_tui::recording::playback::PlaybackPosition;
+use kr_tui::recording::{RecordedMessage, RecordingBuffer};
 use kr_tui::snapshot::{Observation, ObservedValue, Source, Time};
 use kr_tui::terminal::FrameWriter;
 use kr_tui::update::{set_filter, update};
 
 use crate::large::{self, NOW};
 use crate::print_figure;
-use kr_tui::model::playback::PlaybackPosition;
 
 const SIZE: (u16, u16) = (160, 48);
 
@@ -114,7 +115,7 @@ fn differences() {
         black_box(infer.observe(&seen));
         compared.push(begun.elapsed());
         let begun = Instant::now();
-        update(&mut model, Msg::Observed(seen));
+        update(&mut model, Msg::Cluster(ClusterUpdate::Observed(seen)));
         shown.push(begun.elapsed());
     }
     print_times("convert a Metadata response", percentiles(read), "-");
@@ -124,11 +125,9 @@ fn differences() {
 
 fn recording() {
     let model = large::model(SIZE.0, SIZE.1);
-    let screen_state =
-        ScreenState { settings: model.settings.clone(), size: SIZE, cluster_state: (*model.live).clone() };
-    let mut buffer = RecordingBuffer::new(usize::MAX, screen_state);
+    let mut buffer = RecordingBuffer::new(usize::MAX, model.recorded_state());
     let begun = Instant::now();
-    buffer.record(NOW, &Msg::Tick(NOW));
+    buffer.record(NOW, &RecordedMessage::Tick(NOW));
     buffer.close();
     print_figure(
         "first base of a recording, ms",
@@ -138,8 +137,8 @@ fn recording() {
     print_figure("its size, KB", &format!("{}", buffer.len() / 1000), "about 340");
     for second in 1..600 {
         let at = Time(NOW.0 + second * 1000);
-        buffer.record(at, &Msg::Tick(at));
-        buffer.record(at, &large::quorum(at));
+        buffer.record(at, &RecordedMessage::Tick(at));
+        buffer.record(at, &large::quorum(at).to_recorded().expect("observations are recorded"));
     }
     let sought = times(20, |index| {
         let at = PlaybackPosition::at(Time(NOW.0 + 30_000 * index as i64));

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use kr_client::admin::{TopicPartition, is_open_transaction};
 use kr_wire::ids::NodeId;
 
-use crate::model::Model;
-use crate::model::table::{Entity, TransactionKey};
-use crate::model::transactions::Transaction;
-
 use super::dialog::{ActionEntry, NextDialog};
 use super::form::FormKind;
-use super::{ChangeRequest, Fault, RiskLevel};
+use super::{ChangeRequest, RiskLevel};
+use crate::model::Model;
+use crate::model::lab::Fault;
+use crate::model::table::{Entity, TransactionKey};
+use crate::model::transactions::Transaction;
 
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {

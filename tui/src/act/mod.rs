@@ -18,8 +18,8 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_text::shell::{quoted, word};
 use kr_wire::ids::NodeId;
-use serde::{Deserialize, Serialize};
 
+use crate::model::lab::Fault;
 use crate::model::words::{count_more, ids};
 
 kr_text::named_enum! {
@@ -40,50 +40,9 @@ kr_text::named_enum! {
     pub fn sign;
 }
 
-kr_text::named_enum! {
-    /// Fault to inject into a node of the development cluster, or to undo.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-    pub enum Fault {
-        /// Kills the node.
-        Kill = "kill",
-        /// Shuts the node down cleanly.
-        Stop = "stop",
-        /// Starts a stopped node.
-        Start = "start",
-        /// Freezes the node; its connections stay open.
-        Pause = "pause",
-        /// Resumes a frozen node.
-        Resume = "resume",
-        /// Cuts the links to all other nodes.
-        Partition = "partition",
-        /// Undoes all faults of all nodes.
-        Heal = "heal",
-        /// Kills the node and drops its unflushed data.
-        PowerOff = "power-off",
-        /// Delays the links to all other nodes.
-        Slow = "slow",
-        /// Makes writes to the node's disk fail.
-        FillDisk = "fill-disk",
-        /// Makes reads and writes on the node's disk fail.
-        FailDisk = "fail-disk",
-        /// Forces all groups to rebalance.
-        Rebalance = "rebalance",
-    }
-
-    /// Returns the subcommand of `kr dev` for the fault.
-    pub fn verb;
-}
-
-impl Fault {
-    /// Returns the argument of the subcommand, which selects a node or all groups.
-    fn argument(self, node: Option<NodeId>) -> Option<String> {
-        if self == Self::Rebalance { Some("--all".to_owned()) } else { node.map(|node| node.to_string()) }
-    }
-
-    /// Returns true if it undoes a fault.
-    pub fn is_heal(self) -> bool {
-        matches!(self, Self::Start | Self::Resume | Self::Heal)
-    }
+/// Returns the argument of a fault's subcommand, which selects a node or all groups.
+fn fault_argument(fault: Fault, node: Option<NodeId>) -> Option<String> {
+    if fault == Fault::Rebalance { Some("--all".to_owned()) } else { node.map(|node| node.to_string()) }
 }
 
 /// Topic to create. The cluster decides the numbers that are absent.
@@ -330,7 +289,7 @@ impl ChangeRequest {
             Self::DeleteGroup(group) => words("group delete", &name(group)),
             Self::Lab(fault, node) => {
                 let mut command = words(&format!("dev {}", fault.verb()), &[]);
-                command.words.extend(fault.argument(*node).into_iter().chain(name_option(dev)));
+                command.words.extend(fault_argument(*fault, *node).into_iter().chain(name_option(dev)));
                 command
             }
             Self::Rebalance(group) => {

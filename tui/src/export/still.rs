@@ -3,9 +3,10 @@
 use crate::model::Model;
 use crate::model::clock::Zone;
 use crate::model::cluster_state::ClusterState;
-use crate::model::playback::PlaybackPosition;
-use crate::msg::{Cmd, Key, Msg, PlaybackRequest};
-use crate::recording::{RecordingBuffer, RecordingError, ScreenState};
+use crate::msg::{Cmd, Msg};
+use crate::recording::input::Key;
+use crate::recording::playback::{PlaybackPosition, PlaybackRequest, RecorderUpdate};
+use crate::recording::{RecordedState, RecordingBuffer, RecordingError};
 use crate::snapshot::Time;
 use crate::theme::Theme;
 use crate::update::update;
@@ -32,8 +33,8 @@ pub fn model(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Model
     let still = &FrameOptions { at: within(buffer, still)?, ..still.clone() };
     match &still.keys {
         Some(keys) => {
-            let screen_state = buffer.reader_at(PlaybackPosition::at(still.at))?.screen_state;
-            let mut model = begin(screen_state, still);
+            let recorded_state = buffer.reader_at(PlaybackPosition::at(still.at))?.state;
+            let mut model = begin(recorded_state, still);
             for key in keys {
                 press(&mut model, buffer, Msg::Key(*key))?;
             }
@@ -60,9 +61,10 @@ fn replay_until(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Mo
     buffer.close();
     let mut head = buffer.head();
     head.next_at(buffer)?;
-    let mut model = begin(head.screen_state.clone(), still);
+    let mut model = begin(head.state.clone(), still);
     while head.next_at(buffer)?.is_some_and(|at| at <= still.at) {
         let Some((_, msg)) = head.read(buffer)? else { break };
+        let msg = Msg::from(msg);
         if still.size.is_none() || !matches!(msg, Msg::Resize { .. }) {
             press(&mut model, buffer, msg)?;
         }
@@ -70,10 +72,10 @@ fn replay_until(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Mo
     Ok(model)
 }
 
-fn begin(screen_state: ScreenState, still: &FrameOptions) -> Model {
-    let cluster = ClusterState { zone: still.zone.clone(), ..screen_state.cluster_state };
-    let (now, size) = (cluster.now, still.size.unwrap_or(screen_state.size));
-    let mut model = Model::new(screen_state.settings, still.theme, cluster);
+fn begin(recorded_state: RecordedState, still: &FrameOptions) -> Model {
+    let cluster = ClusterState { zone: still.zone.clone(), ..recorded_state.cluster_state };
+    let (now, size) = (cluster.now, still.size.unwrap_or(recorded_state.size));
+    let mut model = Model::new(recorded_state.settings.into(), still.theme, cluster);
     // Lists are filtered and scrolled as after any other message.
     update(&mut model, Msg::Resize { columns: size.0, rows: size.1 });
     model.clock = now;
@@ -84,7 +86,7 @@ fn begin(screen_state: ScreenState, still: &FrameOptions) -> Model {
 fn press(model: &mut Model, buffer: &mut RecordingBuffer, msg: Msg) -> Result<(), RecordingError> {
     for cmd in update(model, msg) {
         if let Cmd::Playback(PlaybackRequest::Show(moment)) = cmd {
-            update(model, Msg::Shown(buffer.state_at(moment)?));
+            update(model, Msg::Recorder(RecorderUpdate::Shown(buffer.state_at(moment)?)));
         }
     }
     Ok(())

@@ -3,24 +3,32 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::event::Change;
-use crate::snapshot::{Known, ObservedValue, UnknownReason};
-use crate::theme::Tone;
-use crate::why;
-
 use super::clock::counted;
 use super::cluster_state::ClusterState;
+use crate::event::Change;
+use crate::model::cluster_state::lag::stalled;
+use crate::snapshot::{Known, ObservedValue, UnknownReason};
+use crate::why;
 
 /// Number of controller changes within [`ELECTION_WINDOW`] that cause an alarm.
 const FREQUENT_ELECTIONS: usize = 3;
 /// Period in which controller changes are counted.
 const ELECTION_WINDOW: Duration = Duration::from_secs(600);
 
+/// Severity of an alarm, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// Needs attention.
+    Warning,
+    /// Requires action.
+    Critical,
+}
+
 /// Current problem of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Alarm {
-    /// Severity: [`Tone::Bad`] or [`Tone::Warn`].
-    pub tone: Tone,
+    /// Severity.
+    pub severity: Severity,
     /// Short description.
     pub text: String,
     /// True if the Pulse page already shows the problem in its partition counts, its quorum or its brokers.
@@ -30,91 +38,91 @@ pub struct Alarm {
 /// Returns all alarms, most severe first.
 pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
     let mut alarms = Vec::new();
-    let mut add = |tone, is_on_pulse, text| alarms.push(Alarm { tone, text, is_on_pulse });
+    let mut add = |severity, is_on_pulse, text| alarms.push(Alarm { severity, text, is_on_pulse });
     if cluster.lost_since().is_some() {
-        add(Tone::Bad, true, "no broker answers".to_owned());
+        add(Severity::Critical, true, "no broker answers".to_owned());
     }
     let counts = cluster.counts;
     let partitions = |count: usize, state: &str| format!("{} {state}", counted(count as i64, "partition"));
     if counts.offline > 0 {
-        add(Tone::Bad, true, partitions(counts.offline, "offline"));
+        add(Severity::Critical, true, partitions(counts.offline, "offline"));
     }
     let stranded = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
     if stranded > 0 {
-        add(Tone::Bad, true, partitions(stranded, "led by brokers that do not answer"));
+        add(Severity::Critical, true, partitions(stranded, "led by brokers that do not answer"));
     }
     if counts.under_min > counts.offline {
-        add(Tone::Bad, true, partitions(counts.under_min, "below min ISR"));
+        add(Severity::Critical, true, partitions(counts.under_min, "below min ISR"));
     }
-    if let Some((tone, text)) = of_quorum(cluster) {
-        add(tone, true, text);
+    if let Some((severity, text)) = of_quorum(cluster) {
+        add(severity, true, text);
     }
     if let Some(text) = unclean(cluster) {
-        add(Tone::Bad, false, text);
+        add(Severity::Critical, false, text);
     }
-    for (tone, text) in searched(cluster) {
-        add(tone, false, text);
+    for (severity, text) in searched(cluster) {
+        add(severity, false, text);
     }
     if counts.under_replicated > 0 {
-        add(Tone::Warn, true, partitions(counts.under_replicated, "under-replicated"));
+        add(Severity::Warning, true, partitions(counts.under_replicated, "under-replicated"));
     }
     for broker in cluster.brokers() {
         let has_replicas = cluster.loads.get(&broker.id).is_some_and(|load| load.replicas > 0);
         // A fenced broker without replicas may have been taken out of service, so it causes no alarm.
         if broker.is_fenced && has_replicas {
-            add(Tone::Warn, true, format!("broker {} is fenced", broker.id));
+            add(Severity::Warning, true, format!("broker {} is fenced", broker.id));
         }
         // The partitions that a silent broker leads already have an alarm.
         let leads = cluster.loads.get(&broker.id).is_some_and(|load| load.leads > 0);
         if !broker.is_fenced && !leads && cluster.is_silent(broker.id) {
-            add(Tone::Warn, true, format!("broker {} does not answer", broker.id));
+            add(Severity::Warning, true, format!("broker {} does not answer", broker.id));
         }
     }
     if let Some(text) = unsteady(cluster) {
-        add(Tone::Warn, false, text);
+        add(Severity::Warning, false, text);
     }
-    alarms.sort_by_key(|alarm| std::cmp::Reverse(alarm.tone));
+    alarms.sort_by_key(|alarm| std::cmp::Reverse(alarm.severity));
     alarms
 }
 
 /// Returns the alarms for hanging transactions and stuck groups. Each names its first object.
-fn searched(cluster: &ClusterState) -> impl Iterator<Item = (Tone, String)> {
+fn searched(cluster: &ClusterState) -> impl Iterator<Item = (Severity, String)> {
     let diagnosis = &cluster.diagnosis;
     let partitions = |is_hanging: bool| -> BTreeSet<String> {
         let found = diagnosis.transactions.found.iter().filter(|found| found.is_hanging() == is_hanging);
         found.map(|found| found.topic_partition.to_string()).collect()
     };
     let groups = cluster.stuck_groups().map(str::to_owned).collect();
-    let alarm = |(tone, what, names): (Tone, &str, BTreeSet<String>)| {
+    let alarm = |(severity, what, names): (Severity, &str, BTreeSet<String>)| {
         let more = if names.len() > 1 { format!(" and {} more", names.len() - 1) } else { String::new() };
-        Some((tone, format!("{what} {}{more}", names.first()?)))
+        Some((severity, format!("{what} {}{more}", names.first()?)))
     };
     [
-        (Tone::Bad, "hanging transaction in", partitions(true)),
-        (Tone::Warn, "an open transaction may hang in", partitions(false)),
-        (Tone::Warn, "stuck rebalance of group", groups),
-        (Tone::Warn, "no progress in group", super::groups::stalled(cluster).map(str::to_owned).collect()),
+        (Severity::Critical, "hanging transaction in", partitions(true)),
+        (Severity::Warning, "an open transaction may hang in", partitions(false)),
+        (Severity::Warning, "stuck rebalance of group", groups),
+        (Severity::Warning, "no progress in group", stalled(cluster).map(str::to_owned).collect()),
     ]
     .into_iter()
     .filter_map(alarm)
 }
 
-fn of_quorum(cluster: &ClusterState) -> Option<(Tone, String)> {
+fn of_quorum(cluster: &ClusterState) -> Option<(Severity, String)> {
     // `kr pulse` polls only once, so there is no earlier response that could be outdated.
     let has_failed = |seen: &ObservedValue<Known<_>>| {
         matches!(seen.value, Err(UnknownReason::Failed(_) | UnknownReason::Unreachable(_)))
     };
     if cluster.is_quorum_lost() || cluster.quorum.as_ref().is_some_and(has_failed) {
-        return Some((Tone::Bad, "the controller quorum does not answer".to_owned()));
+        return Some((Severity::Critical, "the controller quorum does not answer".to_owned()));
     }
     let margin = why::margin(cluster)?;
     match margin.can_fail() {
-        None => Some((Tone::Bad, "no majority of controllers".to_owned())),
+        None => Some((Severity::Critical, "no majority of controllers".to_owned())),
         // A quorum of one or two voters was configured that way, so it is no alarm by itself.
         _ if margin.lost.is_empty() => None,
-        Some(0) => Some((Tone::Bad, margin.describe())),
+        Some(0) => Some((Severity::Critical, margin.describe())),
         Some(_) => Some((
-            Tone::Warn,
+            Severity::Warning,
             format!("{} behind or silent", counted(margin.lost.len() as i64, "controller")),
         )),
     }

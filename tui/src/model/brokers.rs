@@ -3,15 +3,14 @@
 
 use std::time::Duration;
 
-use kr_wire::ids::NodeId;
-
-use crate::snapshot::Broker;
-use crate::theme::Tone;
+use crate::model::cluster_state::quorum::metadata_lag;
 
 use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
 use super::topic_summary::BrokerLoad;
+use crate::snapshot::Broker;
+use crate::theme::Tone;
 
 /// Returns the state of a broker: fenced according to the controller, silent if it does not respond, otherwise up.
 pub fn state(cluster_state: &ClusterState, broker: &Broker) -> (Field<'static>, Tone) {
@@ -151,15 +150,4 @@ fn load(cluster_state: &ClusterState, row: RowId, of: fn(&BrokerLoad) -> i64) ->
         broker_of(cluster_state, row).map(|broker| cluster_state.loads.get(&broker.id).map_or(0, of)),
         "-",
     )
-}
-
-/// Returns the number of committed metadata records that a broker has not applied yet.
-pub fn metadata_lag(cluster_state: &ClusterState, id: NodeId) -> Option<i64> {
-    let mark = cluster_state.known_quorum()?.high_watermark?;
-    // An old offset would look like a growing lag.
-    let pulse = cluster_state.pulses.get(&id).filter(|_| cluster_state.pulse_age(id).is_none())?;
-    let applied = pulse.value.applied.as_ref().ok()?;
-    // The broker reports the last applied offset, the high watermark is the first uncommitted one. A broker can be
-    // ahead, because the two values were requested at different times.
-    Some((mark.0 - 1 - applied.0).max(0))
 }

@@ -12,7 +12,6 @@ use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
-use crate::act::ChangeRequest;
 use crate::event::{BrokerChange, Change, Event, EventTime};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{
@@ -28,7 +27,7 @@ use super::diagnosis::Diagnosis;
 use super::event_groups::{self, EventGroup};
 use super::event_index::EventIndex;
 use super::health::Counts;
-use super::lab::{InjectedFault, Lab};
+use super::lab::{Fault, InjectedFault, Lab};
 use super::partition_columns::PartitionColumns;
 use super::samples::Samples;
 use super::scope::Scope;
@@ -382,10 +381,9 @@ impl ClusterState {
     }
 
     /// Records a fault in the Lab, and adds it to the events, next to its effects.
-    pub fn inject_fault(&mut self, at: Time, change: &ChangeRequest) {
-        let ChangeRequest::Lab(fault, node) = change else { return };
-        self.lab.inject_fault(InjectedFault { at, fault: *fault, node: *node });
-        let change = Change::Fault { verb: fault.verb().into(), node: *node };
+    pub fn inject_fault(&mut self, at: Time, fault: Fault, node: Option<NodeId>) {
+        self.lab.inject_fault(InjectedFault { at, fault, node });
+        let change = Change::Fault { verb: fault.verb().into(), node };
         // This number differs from those of all polls and log records.
         let batch = u64::MAX - self.events_seen;
         let event = Event { when: EventTime::At(at), source: Source::Here, offset: None, batch, change };
@@ -610,6 +608,8 @@ fn bound<K: Ord + Clone, V>(map: &mut BTreeMap<K, V>, max: usize, age: impl Fn(&
 
 mod configs;
 mod groups;
+pub mod lag;
+pub mod quorum;
 mod verdicts;
 
 #[cfg(test)]

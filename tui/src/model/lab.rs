@@ -6,12 +6,52 @@ use std::sync::Arc;
 use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::act::Fault;
 use crate::probe::report::Report;
 use crate::snapshot::Time;
 
 /// Number of faults that are stored.
 const FAULTS_MAX: usize = 100;
+
+kr_text::named_enum! {
+    /// Fault to inject into a node of the development cluster, or to undo.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+    pub enum Fault {
+        /// Kills the node.
+        Kill = "kill",
+        /// Shuts the node down cleanly.
+        Stop = "stop",
+        /// Starts a stopped node.
+        Start = "start",
+        /// Freezes the node; its connections stay open.
+        Pause = "pause",
+        /// Resumes a frozen node.
+        Resume = "resume",
+        /// Cuts the links to all other nodes.
+        Partition = "partition",
+        /// Undoes all faults of all nodes.
+        Heal = "heal",
+        /// Kills the node and drops its unflushed data.
+        PowerOff = "power-off",
+        /// Delays the links to all other nodes.
+        Slow = "slow",
+        /// Makes writes to the node's disk fail.
+        FillDisk = "fill-disk",
+        /// Makes reads and writes on the node's disk fail.
+        FailDisk = "fail-disk",
+        /// Forces all groups to rebalance.
+        Rebalance = "rebalance",
+    }
+
+    /// Returns the subcommand of `kr dev` for the fault.
+    pub fn verb;
+}
+
+impl Fault {
+    /// Returns true if it undoes a fault.
+    pub fn is_heal(self) -> bool {
+        matches!(self, Self::Start | Self::Resume | Self::Heal)
+    }
+}
 
 /// Node as reported by the supervisor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,15 +3,14 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use crate::act::Fault;
-use crate::event::Change;
-use crate::snapshot::Time;
-use crate::theme::Tone;
-
 use super::cluster_state::ClusterState;
 use super::events::{self, EVENTS};
 use super::lab::Node;
 use super::table::{Column, Entity, Field, RowId, Table};
+use crate::event::Change;
+use crate::model::lab::Fault;
+use crate::snapshot::Time;
+use crate::theme::Tone;
 
 /// Number of events that are searched for effects of a fault.
 const SEARCHED_EVENTS: usize = 20_000;

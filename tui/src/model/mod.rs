@@ -46,17 +46,16 @@ use crate::act::dialog::{ActionEntry, Dialog};
 use crate::act::form::Form;
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
-use crate::model::scope::Scope;
 use crate::msg::Cmd;
+use crate::recording::{RecordedSettings, RecordedState};
 use crate::snapshot::Time;
 use crate::theme::Theme;
-
 use cluster_state::ClusterState;
 use contexts::{ContextColor, ContextPicker};
 use list::List;
 use playback::Playback;
 use records::{RecordBrowser, RecordField};
-use serde::{Deserialize, Serialize};
+use scope::Scope;
 use table::{Entity, RecordSource, RowId, Table, TransactionKey};
 
 kr_text::named_enum! {
@@ -246,7 +245,7 @@ pub struct StrayText {
 }
 
 /// Settings of the displayed cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Settings {
     /// Displayed name of the cluster: its context or address.
     pub cluster: String,
@@ -255,22 +254,23 @@ pub struct Settings {
     /// True if changes are not allowed.
     pub is_read_only: bool,
     /// True if topics and groups may be deleted.
-    #[serde(skip)]
     pub may_delete: bool,
     /// True if faults can be injected.
-    #[serde(skip)]
     pub has_lab: bool,
     /// Name of the development cluster for `kr dev`.
-    #[serde(skip)]
     pub dev_name: String,
     /// Options that select the same cluster in `kr` commands, such as `-b 127.0.0.1:9092`. May be empty.
     pub cli_options: String,
     /// Colour of the context.
-    #[serde(skip)]
     pub color: Option<ContextColor>,
     /// True if changes require a typed name.
-    #[serde(skip)]
     pub is_protected: bool,
+}
+
+impl From<RecordedSettings> for Settings {
+    fn from(RecordedSettings { cluster, is_dev, is_read_only, cli_options }: RecordedSettings) -> Self {
+        Self { cluster, is_dev, is_read_only, has_lab: is_dev, cli_options, ..Self::default() }
+    }
 }
 
 /// State from which the screen is drawn.
@@ -353,6 +353,13 @@ impl Model {
             revision: 0,
             is_stale: true,
         }
+    }
+
+    /// Returns the state with which a recording of this session starts.
+    pub fn recorded_state(&self) -> RecordedState {
+        let Settings { cluster, is_dev, is_read_only, cli_options, .. } = self.settings.clone();
+        let settings = RecordedSettings { cluster, is_dev, is_read_only, cli_options };
+        RecordedState { settings, size: self.size, cluster_state: (*self.live).clone() }
     }
 
     /// Shows a notice instead of the key hints for a while.

@@ -2,12 +2,11 @@
 //! state of the cluster at that time.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
-use crate::snapshot::Time;
-
 use super::Model;
+use crate::recording::playback::{PlaybackPosition, RecordingStatus};
+use crate::snapshot::Time;
 
 /// Time spans of the timeline, in seconds.
 const SPANS: [u64; 7] = [600, 1_800, 3_600, 21_600, 86_400, 604_800, 2_592_000];
@@ -25,7 +24,7 @@ pub struct Playback {
     /// True if the recording is playing.
     pub is_playing: bool,
     /// State of the recording of this session.
-    pub recording: Recording,
+    pub recording: RecordingStatus,
 }
 
 /// Time scale of the timeline. The newest column is at the right.
@@ -61,31 +60,6 @@ impl Scale {
         let back = usize::try_from((self.end.0 - at.0).max(0) / self.step_ms()).ok()?;
         self.columns.checked_sub(back + 1)
     }
-}
-
-/// Time to show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PlaybackPosition {
-    /// Time.
-    pub at: Time,
-    /// Number of the last event to include, if several events have the same time.
-    pub event: Option<u64>,
-}
-
-impl PlaybackPosition {
-    /// Creates a moment without an event number.
-    pub fn at(at: Time) -> Self {
-        Self { at, event: None }
-    }
-}
-
-/// State of the recording of this session.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Recording {
-    /// File; absent if nothing is recorded.
-    pub path: Option<Arc<str>>,
-    /// Error that ended the recording.
-    pub error: Option<Arc<str>>,
 }
 
 #[cfg(test)]

@@ -4,8 +4,8 @@
 use kr_wire::ids::Offset;
 
 use super::LogState;
+use crate::cluster_update::PastState;
 use crate::event::Event;
-use crate::msg::PastState;
 use crate::snapshot::{
     Cluster, Mode, Observation, ObservedValue, Quorum, QuorumReplica, Source, Time, Topics,
 };

@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::LeaderEpoch;
-
 use kr_wire::time::Mono;
 
 use super::Poller;
 use super::observer::{LogMessage, NonTopicState};
 use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
 use crate::event::{Change, Event};
-use crate::msg::Msg;
 use crate::poll_schedule::PollTask;
 use crate::requests::{Failure, Purpose};
 use crate::snapshot::{
@@ -27,7 +26,7 @@ impl Poller {
                 let news = self.select(events);
                 self.send_all(news).await
             }
-            LogMessage::Past(past) => self.sender.send(Msg::Past(past)).await.is_ok(),
+            LogMessage::Past(past) => self.sender.send(ClusterUpdate::Past(past)).await.is_ok(),
             LogMessage::Caught { topics, rest } => {
                 if self.is_exact {
                     // The log was restarted from a snapshot, so some records may have been skipped.
@@ -58,27 +57,28 @@ impl Poller {
                 // Without permission, the poller simply continues without the log. That is rarely worth a message.
                 let is_worth_it = self.needs_log
                     || !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
-                !is_worth_it || self.sender.send(Msg::Failed(failure)).await.is_ok()
+                !is_worth_it || self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
             }
         }
     }
 
     /// Returns the new events of the log, and corrects the start times of controllers that were reported before.
-    fn select(&mut self, mut events: Vec<Event>) -> Vec<Msg> {
+    fn select(&mut self, mut events: Vec<Event>) -> Vec<ClusterUpdate> {
         self.update_from_events(&events);
         if let Some(until) = self.inferred_until.filter(|_| !self.is_exact) {
             events.retain(|event| event.when.latest() > until || epoch(event).is_some());
         }
         let was_said = |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.said);
-        let mut news: Vec<Msg> = events.iter().filter(was_said).filter_map(term).map(Msg::Observed).collect();
+        let mut news: Vec<ClusterUpdate> =
+            events.iter().filter(was_said).filter_map(term).map(ClusterUpdate::Observed).collect();
         self.compare_controllers(&mut events);
-        news.extend((!events.is_empty()).then_some(Msg::Events(events)));
+        news.extend((!events.is_empty()).then_some(ClusterUpdate::Events(events)));
         news
     }
 
-    async fn send_all(&mut self, news: Vec<Msg>) -> bool {
-        for msg in news {
-            if self.sender.send(msg).await.is_err() {
+    async fn send_all(&mut self, news: Vec<ClusterUpdate>) -> bool {
+        for update in news {
+            if self.sender.send(update).await.is_err() {
                 return false;
             }
         }
@@ -104,7 +104,7 @@ impl Poller {
         let is_due = |(due, _): &mut (Mono, Event)| *due <= now;
         let mut events: Vec<Event> = self.unsaid.extract_if(.., is_due).map(|(_, event)| event).collect();
         self.remove_reported(&mut events);
-        events.is_empty() || self.sender.send(Msg::Events(events)).await.is_ok()
+        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
     }
 
     pub(super) fn set_exact(&mut self, is_exact: bool) {

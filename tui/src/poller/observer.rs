@@ -14,8 +14,8 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use super::convert;
+use crate::cluster_update::PastState;
 use crate::event::Event;
-use crate::msg::PastState;
 use crate::observe::LogState;
 use crate::snapshot::{Broker, OngoingReassignment, PartitionElr, Topics, UnknownReason};
 

@@ -15,8 +15,8 @@ use super::{PollResult, convert, diagnosis, is_lasting, throughput, unrecorded};
 use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
 use crate::model::unrecorded::UnrecordedObservation;
-use crate::msg::DataRequest;
 use crate::poll_schedule::PollTask;
+use crate::poller::DataRequest;
 use crate::snapshot::{Broker, MIN_ISR, Observation, ObservedValue, Source, TopicColumns, TopicList};
 
 /// Maximum time for a connection attempt that checks whether a broker can be reached.

@@ -9,11 +9,12 @@ use kr_wire::ids::NodeId;
 use super::exact::combine;
 use super::{PollResult, Poller, convert};
 use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
 use crate::event::{Change, Event, EventTime};
 use crate::event_detector::time_of;
 use crate::model::unrecorded::UnrecordedObservation;
-use crate::msg::{DataRequest, Msg};
 use crate::poll_schedule::PollTask;
+use crate::poller::DataRequest;
 use crate::requests::{Failure, Purpose};
 use crate::snapshot::{Mode, Observation, ObservedValue, PartitionEnds, Source, UnknownReason};
 
@@ -69,16 +70,16 @@ impl Poller {
             }
             PollResult::Throughput(at, request, logs) => {
                 let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
-                self.sender.send(Msg::Unrecorded(at, seen)).await.is_ok()
+                self.sender.send(ClusterUpdate::Unrecorded(at, seen)).await.is_ok()
             }
             PollResult::Unrecorded(seen) => {
-                self.sender.send(Msg::Unrecorded(system_time(), seen)).await.is_ok()
+                self.sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_ok()
             }
             PollResult::Minimums(mut configs) => {
                 self.configs.learn_minimums(&mut configs, self.now());
                 let seen = Observation::Configs(ObservedValue::new(configs, system_time(), Source::Configs));
                 self.want_minimums();
-                self.sender.send(Msg::Observed(seen)).await.is_ok()
+                self.sender.send(ClusterUpdate::Observed(seen)).await.is_ok()
             }
         }
     }
@@ -143,10 +144,10 @@ impl Poller {
             self.polls.set_partitions(self.infer.known_state().partitions());
             self.schedule_polls();
         }
-        if self.sender.send(Msg::Observed(seen)).await.is_err() {
+        if self.sender.send(ClusterUpdate::Observed(seen)).await.is_err() {
             return false;
         }
-        events.is_empty() || self.sender.send(Msg::Events(events)).await.is_ok()
+        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
     }
 
     /// Adds the log start offsets of the last request, because they are requested only from time to time.
@@ -230,7 +231,7 @@ impl Poller {
         }
         // Repeated failures are reported each time, because the screen shows their age.
         let failure = Failure { at: system_time(), purpose, node, error: text, is_total };
-        self.sender.send(Msg::Failed(failure)).await.is_ok()
+        self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
     }
 }
 

@@ -7,30 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::Offset;
-use serde::{Deserialize, Serialize};
+
+use crate::probe::report::Counts;
 
 /// Number of read records per partition that are stored individually, highest first. Older ones count as duplicates if
 /// they are read again.
 const REMEMBERED: usize = 50_000;
-
-/// Number of records in each state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Counts {
-    /// Records passed to the producer.
-    pub sent: u64,
-    /// Records acknowledged by all in-sync replicas.
-    pub acknowledged: u64,
-    /// Records that the producer gave up. They may have been written nevertheless.
-    pub failed: u64,
-    /// Records read, each counted once.
-    pub read: u64,
-    /// Acknowledged records that are missing in the log.
-    pub lost: u64,
-    /// Records read more than once.
-    pub duplicated: u64,
-    /// Records read after one that was sent later.
-    pub reordered: u64,
-}
 
 /// State of all records of one partition.
 #[derive(Clone, Debug, Default)]

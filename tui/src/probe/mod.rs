@@ -26,11 +26,12 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use crate::clock::system_time;
-use crate::msg::Msg;
+use crate::cluster_update::ClusterUpdate;
 use crate::poller::convert::chain;
-use crate::probe::report::Report;
-use ledger::{Counts, Ledger};
+use ledger::Ledger;
 use pulse::ActivityTimeline;
+use report::Counts;
+use report::Report;
 
 /// Name of the probe's topic.
 pub const TOPIC: &str = "kr-lab-probe";
@@ -48,14 +49,14 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 const REQUEST_WAIT: Duration = Duration::from_secs(1);
 
 /// Runs the probe and reports its results until the sender of `ended` is dropped. Blocks the calling thread.
-pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::Sender<Msg>) {
+pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::Sender<ClusterUpdate>) {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
             let error = format!("cannot start the probe: {error}");
             let report = Report { as_of: system_time(), error: Some(error.into()), ..Report::default() };
             // Sending fails only if the terminal UI has ended.
-            let _ = sender.blocking_send(Msg::Probe(Box::new(report)));
+            let _ = sender.blocking_send(ClusterUpdate::Probe(Box::new(report)));
             return;
         }
     };
@@ -67,7 +68,7 @@ pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::S
     });
 }
 
-async fn run(options: Options, sender: mpsc::Sender<Msg>) {
+async fn run(options: Options, sender: mpsc::Sender<ClusterUpdate>) {
     let mut report = Report::default();
     loop {
         let error = match Probe::start(&options).await {
@@ -75,7 +76,7 @@ async fn run(options: Options, sender: mpsc::Sender<Msg>) {
             Err(error) => error,
         };
         report = Report { as_of: system_time(), error: Some(chain(&error)), ..report };
-        if sender.send(Msg::Probe(Box::new(report.clone()))).await.is_err() {
+        if sender.send(ClusterUpdate::Probe(Box::new(report.clone()))).await.is_err() {
             return;
         }
         sleep(Duration::from_secs(1)).await;
@@ -164,7 +165,7 @@ impl Probe {
     }
 
     /// Runs until sending fails or the receiver of the reports is dropped.
-    async fn run(&mut self, sender: &mpsc::Sender<Msg>) -> Error {
+    async fn run(&mut self, sender: &mpsc::Sender<ClusterUpdate>) -> Error {
         let mut pace = interval(PACE);
         pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut report_timer = interval(REPORT_INTERVAL);
@@ -180,7 +181,7 @@ impl Probe {
                     Ok(None) => {}
                     Err(error) => self.read_again(&error).await,
                 },
-                _ = report_timer.tick() => if sender.send(Msg::Probe(Box::new(self.report()))).await.is_err() {
+                _ = report_timer.tick() => if sender.send(ClusterUpdate::Probe(Box::new(self.report()))).await.is_err() {
                     return Error::Closed("the screen");
                 },
             }

@@ -3,11 +3,9 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-use serde_with::As;
+use crate::probe::report::Pause;
 
 use crate::snapshot::Time;
-use crate::stored_as::Micros;
 
 /// Minimum length of a reported pause. The probe sends records much more often.
 const MIN_PAUSE: Duration = Duration::from_millis(300);
@@ -15,18 +13,6 @@ const MIN_PAUSE: Duration = Duration::from_millis(300);
 const KEPT: usize = 50;
 /// Number of seconds with individual counts.
 const SECONDS: usize = 60;
-
-/// Time without the expected events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pause {
-    /// Start of the pause.
-    pub since: Time,
-    /// Length, up to now if the pause has not ended.
-    #[serde(with = "As::<Micros>")]
-    pub span: Duration,
-    /// True if the pause has not ended.
-    pub is_open: bool,
-}
 
 /// Sequence of acknowledgements or read records.
 #[derive(Clone, Debug, Default)]

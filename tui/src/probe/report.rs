@@ -9,9 +9,6 @@ use serde_with::As;
 use crate::snapshot::Time;
 use crate::stored_as::Micros;
 
-use super::ledger::Counts;
-use super::pulse::Pause;
-
 /// Report of the probe.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
@@ -35,4 +32,35 @@ pub struct Report {
     pub per_second: Vec<u32>,
     /// Last error.
     pub error: Option<Arc<str>>,
+}
+
+/// Number of records in each state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counts {
+    /// Records passed to the producer.
+    pub sent: u64,
+    /// Records acknowledged by all in-sync replicas.
+    pub acknowledged: u64,
+    /// Records that the producer gave up. They may have been written nevertheless.
+    pub failed: u64,
+    /// Records read, each counted once.
+    pub read: u64,
+    /// Acknowledged records that are missing in the log.
+    pub lost: u64,
+    /// Records read more than once.
+    pub duplicated: u64,
+    /// Records read after one that was sent later.
+    pub reordered: u64,
+}
+
+/// Time without the expected events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pause {
+    /// Start of the pause.
+    pub since: Time,
+    /// Length, up to now if the pause has not ended.
+    #[serde(with = "As::<Micros>")]
+    pub span: Duration,
+    /// True if the pause has not ended.
+    pub is_open: bool,
 }

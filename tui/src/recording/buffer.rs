@@ -12,12 +12,11 @@ use std::sync::Arc;
 use zstd::stream::write::Encoder;
 
 use super::reader::RecordingReader;
-use super::stored;
-use super::{RecordedEntry, RecordingError, ScreenState};
+use super::{RecordedEntry, RecordedState, RecordingError, stored};
 use crate::model::diagnosis::Diagnosis;
 use crate::model::lab::Lab;
-use crate::model::playback::PlaybackPosition;
-use crate::msg::{Msg, PlaybackState};
+use crate::recording::RecordedMessage;
+use crate::recording::playback::{PlaybackPosition, PlaybackState};
 use crate::snapshot::Time;
 
 /// Minimum size of the data between two bases.
@@ -119,7 +118,7 @@ pub struct RecordingBuffer {
     dropped: u64,
     bytes: usize,
     /// State at the end.
-    screen_state: ScreenState,
+    state: RecordedState,
     packer: Option<Encoder<'static, Vec<u8>>>,
     open: Option<OpenFrame>,
     clock: Time,
@@ -143,15 +142,15 @@ impl std::fmt::Debug for RecordingBuffer {
 }
 
 impl RecordingBuffer {
-    /// Creates a recording that starts with `screen_state`. If it exceeds `cap_bytes`, the oldest frames are dropped.
-    pub fn new(cap_bytes: usize, screen_state: ScreenState) -> Self {
+    /// Creates a recording that starts with `state`. If it exceeds `cap_bytes`, the oldest frames are dropped.
+    pub fn new(cap_bytes: usize, state: RecordedState) -> Self {
         Self {
             cap_bytes,
             frames: VecDeque::new(),
             dropped: 0,
             bytes: 0,
-            clock: screen_state.cluster_state.now,
-            screen_state,
+            clock: state.cluster_state.now,
+            state,
             packer: None,
             open: None,
             scratch: Vec::new(),
@@ -165,7 +164,7 @@ impl RecordingBuffer {
 
     /// Creates a recording from existing frames.
     pub fn of_frames(frames: Vec<Frame>) -> Self {
-        let mut buffer = Self::new(usize::MAX, ScreenState::default());
+        let mut buffer = Self::new(usize::MAX, RecordedState::default());
         buffer.bytes = frames.iter().map(Frame::len).sum();
         buffer.frames = frames.into();
         buffer
@@ -203,8 +202,8 @@ impl RecordingBuffer {
     }
 
     /// Records a message unless its type is not recorded. If the clock was set back, the previous time is used.
-    pub fn record(&mut self, at: Time, msg: &Msg) {
-        let Some(entry) = RecordedEntry::of(msg, &self.screen_state.cluster_state) else { return };
+    pub fn record(&mut self, at: Time, msg: &RecordedMessage) {
+        let Some(entry) = RecordedEntry::of(msg, &self.state.cluster_state) else { return };
         let at = at.max(self.clock);
         if self.open.as_ref().is_some_and(|open| at.0 - open.first.0 >= FRAME_MS || open.bytes > FRAME_BYTES)
         {
@@ -217,14 +216,14 @@ impl RecordingBuffer {
         stored::write(&(at.0 - self.clock.0, entry), &mut self.scratch);
         self.clock = at;
         self.write();
-        self.screen_state.fold(msg.clone());
+        self.state.fold(msg.clone());
     }
 
     /// Starts a frame, with a base if one is due.
     fn begin(&mut self, at: Time) {
         let is_worth_it = self.since_base >= self.base_bytes.max(BASE_BYTES);
         let is_old = at.0 - self.base_at.0 >= BASE_MS;
-        let events = self.screen_state.cluster_state.events_seen;
+        let events = self.state.cluster_state.events_seen;
         if self.packer.is_some() && !is_worth_it && !is_old {
             self.open = Some(OpenFrame { kind: FrameKind::Entries, first: at, events, bytes: 0 });
             return;
@@ -233,18 +232,17 @@ impl RecordingBuffer {
         self.packer = Some(packer());
         self.clock = at;
         self.scratch.clear();
-        let base = RecordedEntry::Base(Box::new(self.screen_state.clone()));
+        let base = RecordedEntry::Base(Box::new(self.state.clone()));
         stored::write(&(0_i64, base), &mut self.scratch);
-        if self.screen_state.cluster_state.lab != Lab::default() {
-            let lab = RecordedEntry::Lab(Box::new(self.screen_state.cluster_state.lab.clone()));
+        if self.state.cluster_state.lab != Lab::default() {
+            let lab = RecordedEntry::Lab(Box::new(self.state.cluster_state.lab.clone()));
             stored::write(&(0_i64, lab), &mut self.scratch);
         }
-        if *self.screen_state.cluster_state.diagnosis != Diagnosis::default() {
-            let diagnosis =
-                RecordedEntry::Diagnosis(Box::new((*self.screen_state.cluster_state.diagnosis).clone()));
+        if *self.state.cluster_state.diagnosis != Diagnosis::default() {
+            let diagnosis = RecordedEntry::Diagnosis(Box::new((*self.state.cluster_state.diagnosis).clone()));
             stored::write(&(0_i64, diagnosis), &mut self.scratch);
         }
-        let analyses = self.screen_state.cluster_state.group_analyses();
+        let analyses = self.state.cluster_state.group_analyses();
         if !analyses.is_empty() {
             stored::write(&(0_i64, RecordedEntry::GroupAnalyses(analyses)), &mut self.scratch);
         }
@@ -329,15 +327,15 @@ impl RecordingBuffer {
     pub fn state_at(&mut self, moment: PlaybackPosition) -> Result<PlaybackState, RecordingError> {
         let mut head = self.reader_at(moment)?;
         // An earlier moment shows the beginning. An event is recorded slightly after its time.
-        head.screen_state.cluster_state.now =
+        head.state.cluster_state.now =
             if moment.event.is_some() { moment.at } else { moment.at.max(head.clock) };
-        head.screen_state.cluster_state.settle();
-        Ok(PlaybackState { cluster_state: Arc::new(head.screen_state.cluster_state), wanted: Some(moment) })
+        head.state.cluster_state.settle();
+        Ok(PlaybackState { cluster_state: Arc::new(head.state.cluster_state), wanted: Some(moment) })
     }
 
     /// State at the end while the buffer is being recorded.
-    pub fn screen_state(&self) -> &ScreenState {
-        &self.screen_state
+    pub fn state(&self) -> &RecordedState {
+        &self.state
     }
 }
 

@@ -202,16 +202,16 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     use super::*;
-    use crate::msg::{Key, KeyCode, Msg};
-    use crate::recording::ScreenState;
+    use crate::recording::input::{Key, KeyCode};
+    use crate::recording::{RecordedMessage, RecordedState};
     use crate::snapshot::Time;
 
-    fn key(char: char) -> Msg {
-        Msg::Key(Key { code: KeyCode::Char(char), ctrl: false, alt: false })
+    fn key(char: char) -> RecordedMessage {
+        RecordedMessage::Key(Key { code: KeyCode::Char(char), ctrl: false, alt: false })
     }
 
     fn buffer(count: u8) -> RecordingBuffer {
-        let mut buffer = RecordingBuffer::new(usize::MAX, ScreenState::default());
+        let mut buffer = RecordingBuffer::new(usize::MAX, RecordedState::default());
         buffer.keep_fresh(true);
         for index in 0..count {
             // Each message has its own frame.
@@ -225,7 +225,7 @@ mod tests {
         let mut head = recording.buffer.head();
         let mut keys = String::new();
         while let Ok(Some((_, msg))) = head.read(&recording.buffer) {
-            let Msg::Key(Key { code: KeyCode::Char(char), .. }) = msg else { panic!("{msg:?}") };
+            let RecordedMessage::Key(Key { code: KeyCode::Char(char), .. }) = msg else { panic!("{msg:?}") };
             keys.push(char);
         }
         keys
@@ -290,7 +290,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("a.krs");
         let mut recorder = RecordingFile::create(&path, 4000).unwrap();
-        let mut buffer = RecordingBuffer::new(usize::MAX, ScreenState::default());
+        let mut buffer = RecordingBuffer::new(usize::MAX, RecordedState::default());
         buffer.keep_fresh(true);
         for index in 0..2000_i64 {
             // There is a base every half hour.

@@ -1,4 +1,5 @@
-//! Recordings contain all messages to the core in order, so that the screen of any moment can be restored.
+//! Recordings contain the updates of a cluster and the input of the user in order, so that the state of any moment can
+//! be restored. The screen gives the input its meaning; here it is only stored ([`input`]).
 //!
 //! [`buffer`] stores the messages compressed in memory, and [`reader`] reads them. [`file`] stores the same frames in a
 //! `.krs` file, and [`keep`] manages the directory of these files. [`recorder`] is the thread that records, finds
@@ -17,7 +18,9 @@
 
 pub mod buffer;
 pub mod file;
+pub mod input;
 pub mod keep;
+pub mod playback;
 pub mod reader;
 pub mod recorder;
 pub mod stored;
@@ -25,18 +28,17 @@ pub mod stored;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::act::{ChangeRequest, Fault};
+use crate::cluster_update::{ClusterUpdate, PastState};
 use crate::event::Event;
-use crate::model::Settings;
 use crate::model::cluster_state::{ClusterState, GroupAnalysis};
 use crate::model::diagnosis::Diagnosis;
-use crate::model::lab::{Lab, Node};
+use crate::model::lab::{Fault, Lab, Node};
 use crate::model::topic_summary::TopicEntry;
-use crate::msg::{Key, Mouse, Msg, PastState};
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
-use crate::stored_as::{ErrFirst, is_known_key};
+use crate::stored_as::ErrFirst;
+use input::{Key, Mouse};
 
 pub use buffer::{Frame, FrameKind, RecordingBuffer};
 pub use file::read;
@@ -49,48 +51,85 @@ use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
-/// State of the screen at a moment, without the user's actions.
+/// Settings of the recorded cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ScreenState {
-    /// Settings from the start of the screen.
-    pub settings: Settings,
+pub struct RecordedSettings {
+    /// Displayed name of the cluster: its context or address.
+    pub cluster: String,
+    /// True if it is a development cluster.
+    pub is_dev: bool,
+    /// True if changes are not allowed.
+    pub is_read_only: bool,
+    /// Options that select the same cluster in `kr` commands, such as `-b 127.0.0.1:9092`. May be empty.
+    pub cli_options: String,
+}
+
+/// State at a moment of a recording, without the effects of keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordedState {
+    /// Settings from the start of the recording.
+    pub settings: RecordedSettings,
     /// Columns and rows of the screen.
     pub size: (u16, u16),
     /// Cluster. Its totals must be computed with [`ClusterState::settle`].
     pub cluster_state: ClusterState,
 }
 
-impl ScreenState {
-    /// Derives the values that a recording does not store.
-    fn restore(&mut self) {
-        self.settings.has_lab = self.settings.is_dev;
-        self.cluster_state.rebuild_event_groups();
+impl RecordedState {
+    /// Applies a message.
+    pub fn fold(&mut self, msg: RecordedMessage) {
+        match msg {
+            RecordedMessage::Tick(now) => self.cluster_state.tick(now),
+            RecordedMessage::Cluster(update) => self.apply(update),
+            RecordedMessage::Resize { columns, rows } => self.size = (columns, rows),
+            RecordedMessage::Key(_) | RecordedMessage::Mouse(_) | RecordedMessage::Paste(_) => {}
+        }
     }
 
-    /// Applies a message.
-    pub fn fold(&mut self, msg: Msg) {
-        match msg {
-            Msg::Tick(now) => self.cluster_state.tick(now),
-            Msg::Observed(seen) => self.cluster_state.observe(seen),
-            Msg::Events(events) => self.cluster_state.apply_events(events),
-            Msg::Failed(failure) => self.cluster_state.fail(failure),
-            Msg::Traffic(traffic) => {
-                self.cluster_state.record_traffic(TrafficSummary { calls: Vec::new(), ..traffic })
+    fn apply(&mut self, update: ClusterUpdate) {
+        let cluster = &mut self.cluster_state;
+        match update {
+            ClusterUpdate::Observed(seen) => cluster.observe(seen),
+            ClusterUpdate::Events(events) => cluster.apply_events(events),
+            ClusterUpdate::Failed(failure) => cluster.fail(failure),
+            ClusterUpdate::Traffic(traffic) => {
+                cluster.record_traffic(TrafficSummary { calls: Vec::new(), ..traffic })
             }
-            Msg::Resize { columns, rows } => self.size = (columns, rows),
-            Msg::FaultInjected(at, change) => self.cluster_state.inject_fault(at, &change),
-            Msg::Nodes(at, nodes) => self.cluster_state.lab.observe(at, nodes),
-            Msg::Probe(report) => self.cluster_state.lab.probe = Some(*report),
-            _ => {}
+            ClusterUpdate::FaultInjected(at, fault, node) => cluster.inject_fault(at, fault, node),
+            ClusterUpdate::Nodes(at, nodes) => cluster.lab.observe(at, nodes),
+            ClusterUpdate::Probe(report) => cluster.lab.probe = Some(*report),
+            ClusterUpdate::Past(_) | ClusterUpdate::Unrecorded(..) => {}
         }
     }
 }
 
-/// Entry of a recording. Variants without a comment store the [`Msg`] of the same name.
+/// Message that is written to a recording or read from one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RecordedMessage {
+    /// Current time, about once a second.
+    Tick(Time),
+    /// New information about the cluster.
+    Cluster(ClusterUpdate),
+    /// A key was pressed.
+    Key(Key),
+    /// A mouse button was pressed, or the wheel was turned.
+    Mouse(Mouse),
+    /// Text was pasted.
+    Paste(String),
+    /// The size of the screen changed.
+    Resize {
+        /// Columns.
+        columns: u16,
+        /// Rows.
+        rows: u16,
+    },
+}
+
+/// Entry of a recording. Variants without a comment store the [`RecordedMessage`] or [`ClusterUpdate`] of the same name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum RecordedEntry {
     /// Complete state; the first entry after an interruption.
-    Base(Box<ScreenState>),
+    Base(Box<RecordedState>),
     Observed(Observation),
     /// Observation of all topics. Only the changed ones are stored.
     AllTopics(ObservedValue<Topics>),
@@ -118,62 +157,64 @@ enum RecordedEntry {
 }
 
 impl RecordedEntry {
-    /// Converts a message to its recorded form; `None` if it is not recorded.
-    fn of(msg: &Msg, cluster: &ClusterState) -> Option<Self> {
+    /// Converts a message to its stored form; `None` if it is not recorded.
+    fn of(msg: &RecordedMessage, cluster: &ClusterState) -> Option<Self> {
         Some(match msg {
-            Msg::Observed(Observation::Topics(seen)) if seen.value.is_complete => {
+            RecordedMessage::Tick(time) => Self::Tick(*time),
+            RecordedMessage::Cluster(update) => return Self::of_update(update, cluster),
+            RecordedMessage::Key(key) => Self::Key(*key),
+            RecordedMessage::Mouse(mouse) => Self::Mouse(*mouse),
+            RecordedMessage::Paste(text) => Self::Paste(text.clone()),
+            RecordedMessage::Resize { columns, rows } => Self::Resize { columns: *columns, rows: *rows },
+        })
+    }
+
+    fn of_update(update: &ClusterUpdate, cluster: &ClusterState) -> Option<Self> {
+        Some(match update {
+            ClusterUpdate::Observed(Observation::Topics(seen)) if seen.value.is_complete => {
                 let topics = changed(&cluster.topics, &seen.value);
                 Self::AllTopics(ObservedValue::new(topics, seen.as_of, seen.source))
             }
-            Msg::Observed(seen) => Self::Observed(seen.clone()),
-            Msg::Events(events) => Self::Events(events.clone()),
-            Msg::Failed(failure) => Self::Failed(failure.clone()),
-            Msg::Key(key) if !is_known_key(key.code) => return None,
-            Msg::Key(key) => Self::Key(*key),
-            Msg::Resize { columns, rows } => Self::Resize { columns: *columns, rows: *rows },
-            Msg::Tick(time) => Self::Tick(*time),
-            Msg::Traffic(traffic) => Self::Traffic(traffic.clone()),
-            Msg::Mouse(mouse) => Self::Mouse(*mouse),
-            Msg::Paste(text) => Self::Paste(text.clone()),
-            Msg::Past(past) => Self::Past(past.clone()),
-            Msg::FaultInjected(time, ChangeRequest::Lab(fault, node)) => {
-                Self::FaultInjected(*time, *fault, *node)
-            }
-            Msg::Nodes(time, nodes) => Self::Nodes(*time, nodes.clone()),
-            Msg::Probe(report) => Self::Probe(report.clone()),
-            // The effects of commands are recorded as events. The content of topics must not be stored.
-            Msg::CommandEnded(..) | Msg::FaultInjected(..) | Msg::Records(_) => return None,
-            Msg::Unrecorded(..) => return None,
-            Msg::Stop | Msg::Shown(_) | Msg::Recording(_) => return None,
-            Msg::Contexts(_) | Msg::ContextFailed(_) => return None,
+            ClusterUpdate::Observed(seen) => Self::Observed(seen.clone()),
+            ClusterUpdate::Events(events) => Self::Events(events.clone()),
+            ClusterUpdate::Failed(failure) => Self::Failed(failure.clone()),
+            ClusterUpdate::Traffic(traffic) => Self::Traffic(traffic.clone()),
+            ClusterUpdate::Past(past) => Self::Past(past.clone()),
+            ClusterUpdate::FaultInjected(time, fault, node) => Self::FaultInjected(*time, *fault, *node),
+            ClusterUpdate::Nodes(time, nodes) => Self::Nodes(*time, nodes.clone()),
+            ClusterUpdate::Probe(report) => Self::Probe(report.clone()),
+            ClusterUpdate::Unrecorded(..) => return None,
         })
     }
 
     /// Converts the entry back to a message, given the state before it. `None` for a base and its additions, which are
     /// not messages.
-    fn into_msg(self, cluster: &ClusterState) -> Option<Msg> {
-        Some(match self {
+    fn into_msg(self, cluster: &ClusterState) -> Option<RecordedMessage> {
+        let update = match self {
             Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) | Self::GroupAnalyses(_) => return None,
+            Self::Tick(time) => return Some(RecordedMessage::Tick(time)),
+            Self::Key(key) => return Some(RecordedMessage::Key(key)),
+            Self::Mouse(mouse) => return Some(RecordedMessage::Mouse(mouse)),
+            Self::Paste(text) => return Some(RecordedMessage::Paste(text)),
+            Self::Resize { columns, rows } => return Some(RecordedMessage::Resize { columns, rows }),
             Self::AllTopics(seen) => {
                 let topics = all_topics(&cluster.topics, seen.value);
-                Msg::Observed(Observation::Topics(ObservedValue::new(topics, seen.as_of, seen.source)))
+                ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+                    topics,
+                    seen.as_of,
+                    seen.source,
+                )))
             }
-            Self::Observed(seen) => Msg::Observed(seen),
-            Self::Events(events) => Msg::Events(events),
-            Self::Failed(failure) => Msg::Failed(failure),
-            Self::Key(key) => Msg::Key(key),
-            Self::Resize { columns, rows } => Msg::Resize { columns, rows },
-            Self::Tick(time) => Msg::Tick(time),
-            Self::Traffic(traffic) => Msg::Traffic(traffic),
-            Self::Mouse(mouse) => Msg::Mouse(mouse),
-            Self::Paste(text) => Msg::Paste(text),
-            Self::Past(past) => Msg::Past(past),
-            Self::FaultInjected(time, fault, node) => {
-                Msg::FaultInjected(time, ChangeRequest::Lab(fault, node))
-            }
-            Self::Nodes(time, nodes) => Msg::Nodes(time, nodes),
-            Self::Probe(report) => Msg::Probe(report),
-        })
+            Self::Observed(seen) => ClusterUpdate::Observed(seen),
+            Self::Events(events) => ClusterUpdate::Events(events),
+            Self::Failed(failure) => ClusterUpdate::Failed(failure),
+            Self::Traffic(traffic) => ClusterUpdate::Traffic(traffic),
+            Self::Past(past) => ClusterUpdate::Past(past),
+            Self::FaultInjected(time, fault, node) => ClusterUpdate::FaultInjected(time, fault, node),
+            Self::Nodes(time, nodes) => ClusterUpdate::Nodes(time, nodes),
+            Self::Probe(report) => ClusterUpdate::Probe(report),
+        };
+        Some(RecordedMessage::Cluster(update))
     }
 }
 

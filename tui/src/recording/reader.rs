@@ -6,10 +6,9 @@ use std::io::{self, Write};
 
 use zstd::stream::write::Decoder;
 
-use super::stored;
-use super::{FrameKind, RecordedEntry, RecordingBuffer, RecordingError, ScreenState, TimedEntry};
-use crate::model::playback::PlaybackPosition;
-use crate::msg::Msg;
+use super::{FrameKind, RecordedEntry, RecordedState, RecordingBuffer, RecordingError, TimedEntry, stored};
+use crate::recording::RecordedMessage;
+use crate::recording::playback::PlaybackPosition;
 use crate::snapshot::Time;
 
 /// Maximum uncompressed size of a frame.
@@ -45,7 +44,7 @@ pub struct RecordingReader {
     /// Time of the last processed message, or of the base.
     pub clock: Time,
     /// State at the current position.
-    pub screen_state: ScreenState,
+    pub state: RecordedState,
 }
 
 impl std::fmt::Debug for RecordingReader {
@@ -63,14 +62,17 @@ impl RecordingReader {
             ahead: VecDeque::new(),
             has_begun: false,
             clock: Time::default(),
-            screen_state: ScreenState::default(),
+            state: RecordedState::default(),
         }
     }
 
     /// Reads and processes the next message. Returns `None` at the end.
-    pub fn read(&mut self, buffer: &RecordingBuffer) -> Result<Option<(Time, Msg)>, RecordingError> {
+    pub fn read(
+        &mut self,
+        buffer: &RecordingBuffer,
+    ) -> Result<Option<(Time, RecordedMessage)>, RecordingError> {
         let Some((at, msg)) = self.take(buffer)? else { return Ok(None) };
-        self.screen_state.fold(msg.clone());
+        self.state.fold(msg.clone());
         Ok(Some((at, msg)))
     }
 
@@ -83,14 +85,14 @@ impl RecordingReader {
         let mut has_moved = false;
         while let Some(at) = self.next_at(buffer)? {
             let is_there = match to.event {
-                Some(event) => self.screen_state.cluster_state.events_seen > event,
+                Some(event) => self.state.cluster_state.events_seen > event,
                 None => at > to.at,
             };
             if is_there {
                 break;
             }
             if let Some((_, msg)) = self.take(buffer)? {
-                self.screen_state.fold(msg);
+                self.state.fold(msg);
             }
             has_moved = true;
         }
@@ -102,18 +104,18 @@ impl RecordingReader {
         loop {
             match self.ahead.pop_front() {
                 // Later bases contain nothing new.
-                Some((at, RecordedEntry::Base(screen_state))) => {
+                Some((at, RecordedEntry::Base(state))) => {
                     if !std::mem::replace(&mut self.has_begun, true) {
-                        (self.clock, self.screen_state) = (at, *screen_state);
+                        (self.clock, self.state) = (at, *state);
                     }
                 }
                 // This equals the state after the previous messages.
-                Some((_, RecordedEntry::Lab(lab))) => self.screen_state.cluster_state.lab = *lab,
+                Some((_, RecordedEntry::Lab(lab))) => self.state.cluster_state.lab = *lab,
                 Some((_, RecordedEntry::Diagnosis(found))) => {
-                    self.screen_state.cluster_state.diagnosis = (*found).into()
+                    self.state.cluster_state.diagnosis = (*found).into()
                 }
                 Some((_, RecordedEntry::GroupAnalyses(analyses))) => {
-                    self.screen_state.cluster_state.restore_group_analyses(analyses);
+                    self.state.cluster_state.restore_group_analyses(analyses);
                 }
                 Some(entry) => {
                     let at = entry.0;
@@ -129,13 +131,13 @@ impl RecordingReader {
         }
     }
 
-    fn take(&mut self, buffer: &RecordingBuffer) -> Result<Option<(Time, Msg)>, RecordingError> {
+    fn take(&mut self, buffer: &RecordingBuffer) -> Result<Option<(Time, RecordedMessage)>, RecordingError> {
         if self.next_at(buffer)?.is_none() {
             return Ok(None);
         }
         let Some((at, entry)) = self.ahead.pop_front() else { return Ok(None) };
         self.clock = at;
-        Ok(entry.into_msg(&self.screen_state.cluster_state).map(|msg| (at, msg)))
+        Ok(entry.into_msg(&self.state.cluster_state).map(|msg| (at, msg)))
     }
 
     /// Decompresses the next frame. Returns false if there is none.
@@ -156,8 +158,8 @@ impl RecordingReader {
         let mut is_first = true;
         while !input.is_empty() {
             let (pause, mut entry): (i64, RecordedEntry) = stored::read(&mut input)?;
-            if let RecordedEntry::Base(screen_state) = &mut entry {
-                screen_state.restore();
+            if let RecordedEntry::Base(state) = &mut entry {
+                state.cluster_state.rebuild_event_groups();
             }
             // The first entry's time difference refers to the previous frame, so use the time of the frame instead.
             at = if is_first {

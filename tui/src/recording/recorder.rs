@@ -1,4 +1,4 @@
-//! Thread that records the messages to the core, writes them to a file, finds moments and plays recordings. It is the
+//! Thread that records messages, writes them to a file, finds moments and plays recordings. It is the
 //! only owner of the buffer, so neither a slow disk nor a search delays keys.
 //!
 //! If writing to the disk fails, only the file ends. Earlier moments can still be shown.
@@ -13,10 +13,12 @@ use tokio::sync::mpsc;
 
 use super::file::RecordingFile;
 use super::keep::{FILE_BYTES, RecordingStore};
-use super::{RecordingBuffer, RecordingReader, ScreenState};
+use super::playback::{RecorderUpdate, RecordingStatus};
+use super::{RecordedState, RecordingBuffer, RecordingReader};
 use crate::clock::system_time;
-use crate::model::playback::{PlaybackPosition, Recording};
-use crate::msg::{Msg, PlaybackRequest, PlaybackState};
+use crate::cluster_update::{ClusterUpdate, PastState};
+use crate::recording::RecordedMessage;
+use crate::recording::playback::{PlaybackPosition, PlaybackRequest, PlaybackState};
 use crate::snapshot::Time;
 
 /// Capacity of the thread's queue. If it is full, the thread is too slow and the recording ends.
@@ -41,7 +43,7 @@ const SKIPPED_GAP: Duration = Duration::from_secs(5);
 const NO_FILE: u64 = u64::MAX;
 
 enum RecorderMessage {
-    Record(Time, Box<Msg>),
+    Record(Time, Box<RecordedMessage>),
     PlaybackRequest(PlaybackRequest),
 }
 
@@ -54,14 +56,14 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Starts a recording with the state `screen_state`. With a store, it is also written to a file.
+    /// Starts a recording with the state `state`. With a store, it is also written to a file.
     pub fn record(
-        screen_state: ScreenState,
+        state: RecordedState,
         store: Option<RecordingStore>,
-        sender: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<RecorderUpdate>,
     ) -> std::io::Result<Self> {
         Self::start(sender, move |mut work| {
-            work.buffer = RecordingBuffer::new(BUFFER_BYTES, screen_state);
+            work.buffer = RecordingBuffer::new(BUFFER_BYTES, state);
             work.store = store;
             work.write_to_file(true);
             work
@@ -73,11 +75,11 @@ impl Recorder {
         buffer: RecordingBuffer,
         from: Time,
         speed: f64,
-        sender: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<RecorderUpdate>,
     ) -> std::io::Result<Self> {
         Self::start(sender, move |mut work| {
             work.buffer = buffer;
-            work.past = past_of(&work.buffer, &ScreenState::default());
+            work.past = past_of(&work.buffer, &RecordedState::default());
             work.speed = speed;
             work.shown = from;
             work.play();
@@ -86,7 +88,7 @@ impl Recorder {
     }
 
     fn start(
-        sender: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<RecorderUpdate>,
         prepare: impl FnOnce(RecorderThread) -> RecorderThread + Send + 'static,
     ) -> std::io::Result<Self> {
         let (orders, inbox) = thread_channel::sync_channel(WAITING);
@@ -99,9 +101,9 @@ impl Recorder {
 
     /// Records a message. Returns false if the thread is too slow. The recording then ends, because the meaning of
     /// later messages depends on the missing ones.
-    pub fn record_message(&mut self, at: Time, msg: &Msg) -> bool {
+    pub fn record_message(&mut self, at: Time, msg: RecordedMessage) -> bool {
         let Some(orders) = &self.orders else { return true };
-        if orders.try_send(RecorderMessage::Record(at, Box::new(msg.clone()))).is_ok() {
+        if orders.try_send(RecorderMessage::Record(at, Box::new(msg))).is_ok() {
             return true;
         }
         self.orders = None;
@@ -148,7 +150,7 @@ struct RecorderThread {
     store: Option<RecordingStore>,
     file: Option<RecordingFile>,
     bytes: Arc<AtomicU64>,
-    sender: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<RecorderUpdate>,
     playing: Option<PlayingState>,
     speed: f64,
     /// Displayed moment while a recording is played.
@@ -156,8 +158,8 @@ struct RecorderThread {
 }
 
 impl RecorderThread {
-    fn new(sender: mpsc::Sender<Msg>, bytes: Arc<AtomicU64>) -> Self {
-        let buffer = RecordingBuffer::new(0, ScreenState::default());
+    fn new(sender: mpsc::Sender<RecorderUpdate>, bytes: Arc<AtomicU64>) -> Self {
+        let buffer = RecordingBuffer::new(0, RecordedState::default());
         Self {
             buffer,
             past: None,
@@ -202,11 +204,11 @@ impl RecorderThread {
         self.write();
     }
 
-    fn record_message(&mut self, at: Time, msg: &Msg) {
-        if let Msg::Past(past) = msg {
-            let settings = self.buffer.screen_state().settings.clone();
+    fn record_message(&mut self, at: Time, msg: &RecordedMessage) {
+        if let RecordedMessage::Cluster(ClusterUpdate::Past(past)) = msg {
+            let settings = self.buffer.state().settings.clone();
             let buffer = self.past.get_or_insert_with(|| {
-                RecordingBuffer::new(PAST_BYTES, ScreenState { settings, ..ScreenState::default() })
+                RecordingBuffer::new(PAST_BYTES, RecordedState { settings, ..RecordedState::default() })
             });
             record_past(buffer, past);
         }
@@ -231,14 +233,15 @@ impl RecorderThread {
         };
         let Ok(shown) = shown else { return self.report_damage() };
         self.shown = shown.cluster_state.now;
-        let _ = self.sender.blocking_send(Msg::Shown(PlaybackState { wanted: Some(moment), ..shown }));
+        let _ =
+            self.sender.blocking_send(RecorderUpdate::Shown(PlaybackState { wanted: Some(moment), ..shown }));
     }
 
     fn send_playback_state(&mut self, head: &mut RecordingReader, wanted: Option<PlaybackPosition>) {
-        head.screen_state.cluster_state.settle();
-        let cluster_state = Arc::new(head.screen_state.cluster_state.clone());
+        head.state.cluster_state.settle();
+        let cluster_state = Arc::new(head.state.cluster_state.clone());
         // Sending fails only if the terminal UI has ended.
-        let _ = self.sender.blocking_send(Msg::Shown(PlaybackState { cluster_state, wanted }));
+        let _ = self.sender.blocking_send(RecorderUpdate::Shown(PlaybackState { cluster_state, wanted }));
     }
 
     /// Continues playback from the displayed moment, or from the beginning if that is the end.
@@ -280,8 +283,9 @@ impl RecorderThread {
 
     fn report_damage(&mut self) {
         self.playing = None;
-        let recording = Recording { path: None, error: Some("this part of the recording is damaged".into()) };
-        let _ = self.sender.blocking_send(Msg::Recording(recording));
+        let recording =
+            RecordingStatus { path: None, error: Some("this part of the recording is damaged".into()) };
+        let _ = self.sender.blocking_send(RecorderUpdate::Recording(recording));
     }
 
     /// Starts a file with the complete state, or ends it.
@@ -294,7 +298,7 @@ impl RecorderThread {
             self.write();
             self.file = None;
         } else if let Some(store) = &self.store {
-            let path = store.path(&self.buffer.screen_state().settings.cluster, system_time());
+            let path = store.path(&self.buffer.state().settings.cluster, system_time());
             match RecordingFile::create(&path, FILE_BYTES) {
                 Ok(file) => {
                     self.file = Some(file);
@@ -325,34 +329,34 @@ impl RecorderThread {
     fn report_file(&mut self, error: Option<Arc<str>>) {
         let path = self.file.as_ref().map(|file| file.path().display().to_string().into());
         self.bytes.store(self.file.as_ref().map_or(NO_FILE, RecordingFile::len), Ordering::Relaxed);
-        let _ = self.sender.blocking_send(Msg::Recording(Recording { path, error }));
+        let _ = self.sender.blocking_send(RecorderUpdate::Recording(RecordingStatus { path, error }));
     }
 }
 
 /// Records the state before the start in a separate buffer, with its own clock.
-fn record_past(buffer: &mut RecordingBuffer, past: &[crate::msg::PastState]) {
+fn record_past(buffer: &mut RecordingBuffer, past: &[PastState]) {
     for moment in past {
-        buffer.record(moment.at, &Msg::Tick(moment.at));
+        buffer.record(moment.at, &RecordedMessage::Tick(moment.at));
         for seen in &moment.seen {
-            buffer.record(moment.at, &Msg::Observed(seen.clone()));
+            buffer.record(moment.at, &RecordedMessage::Cluster(ClusterUpdate::Observed(seen.clone())));
         }
         if !moment.events.is_empty() {
-            buffer.record(moment.at, &Msg::Events(moment.events.clone()));
+            buffer.record(moment.at, &RecordedMessage::Cluster(ClusterUpdate::Events(moment.events.clone())));
         }
     }
 }
 
 /// Extracts the state before a buffer, which is near its start.
-fn past_of(buffer: &RecordingBuffer, screen_state: &ScreenState) -> Option<RecordingBuffer> {
+fn past_of(buffer: &RecordingBuffer, state: &RecordedState) -> Option<RecordingBuffer> {
     /// Number of messages that are searched.
     const SEARCHED_MESSAGES: usize = 2_000;
     let mut past: Option<RecordingBuffer> = None;
     let mut head = buffer.head();
     for _ in 0..SEARCHED_MESSAGES {
         match head.read(buffer) {
-            Ok(Some((_, Msg::Past(moments)))) => {
+            Ok(Some((_, RecordedMessage::Cluster(ClusterUpdate::Past(moments))))) => {
                 record_past(
-                    past.get_or_insert_with(|| RecordingBuffer::new(PAST_BYTES, screen_state.clone())),
+                    past.get_or_insert_with(|| RecordingBuffer::new(PAST_BYTES, state.clone())),
                     &moments,
                 );
             }

@@ -34,7 +34,7 @@ pub enum RecordingError {
 /// Appends a value.
 pub(super) fn write(value: &impl Serialize, out: &mut Vec<u8>) {
     let written = postcard::serialize_with_flavor(value, Appender(out));
-    written.expect("only unknown keys cannot be stored, and entries do not contain them");
+    written.expect("every value of an entry can be serialized");
 }
 
 /// Output of `postcard` that appends to a vector. Most numbers have one byte, and a base has millions of them. The outputs

@@ -8,23 +8,21 @@
 
 mod tables;
 
+use kr_client::health::{GroupVerdict, Since};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use kr_client::health::{GroupVerdict, Since};
-
+use super::text::{TIE, outdated, section, shorten_middle, wrap};
+use super::widgets::{Pane, paragraph, trend_chart};
 use crate::layout::{PANE_MARGIN, below};
 use crate::model::cluster_state::GroupTrack;
-use crate::model::groups::{self, CatchUp, Trend};
+use crate::model::cluster_state::lag::{self, CatchUp, Trend};
 use crate::model::samples::Samples;
-use crate::model::{Model, Page, clock};
+use crate::model::{Model, Page, clock, groups};
 use crate::snapshot::{ReportedFinding, Time};
 use crate::theme::{Part, Theme, Tone};
 use crate::why;
-
-use super::text::{TIE, outdated, section, shorten_middle, wrap};
-use super::widgets::{Pane, paragraph, trend_chart};
 use tables::{GroupTable, GroupTables};
 
 /// Minimum width to show the partitions beside the explanation.
@@ -142,7 +140,7 @@ impl GroupPage<'_> {
         }
         state += theme.span(&*detail.state, groups::state_tone(&detail.state));
         let since = report.map(|report| report.state_since);
-        let since = since.filter(|since| groups::time_lag(*since, self.track.latest.as_of).is_some());
+        let since = since.filter(|since| lag::time_lag(*since, self.track.latest.as_of).is_some());
         state.extend(
             since.map(|since| theme.dim(format!(" for {}", lasting(since, self.track.latest.as_of)))),
         );
@@ -175,7 +173,7 @@ impl GroupPage<'_> {
             _ => "unknown".to_owned(),
         };
         let mut line = theme.dim("lag ") + theme.span(records, Part::Title);
-        let since = self.track.unread_since().filter(|since| groups::time_lag(*since, as_of).is_some());
+        let since = self.track.unread_since().filter(|since| lag::time_lag(*since, as_of).is_some());
         if let Some(since) = since.filter(|_| total.at_least() > Some(0)) {
             line = line
                 + theme.dim(", ")
@@ -188,10 +186,10 @@ impl GroupPage<'_> {
     /// Returns the trend of the lag and the time until the group has caught up, if the details are current.
     fn outlook(&self) -> Option<Line<'static>> {
         let track = self.model.cluster_state().group_track(self.id)?;
-        let (theme, symbols, trend) = (self.theme, self.theme.symbols(), groups::trend(track)?);
+        let (theme, symbols, trend) = (self.theme, self.theme.symbols(), lag::trend(track)?);
         let rate =
             track.lag.rate().map(|rate| format!(", {} records/s", clock::rate(rate))).unwrap_or_default();
-        Some(match (trend, groups::catch_up(track)) {
+        Some(match (trend, lag::catch_up(track)) {
             (_, CatchUp::Done) => return None,
             (Trend::Rising, _) => theme.line(format!("{} rising{rate}", symbols.up), Tone::Warn),
             (Trend::Falling, CatchUp::In(left)) => theme

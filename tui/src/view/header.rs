@@ -12,18 +12,17 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::contexts;
+use super::text::{columns_of, shorten_middle};
+use super::widgets::paragraph;
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
 use crate::model::age::{DETAILS_CURRENT, OFFSETS_CURRENT};
-use crate::model::alarms::{self, Alarm};
+use crate::model::alarms::{self, Alarm, Severity};
 use crate::model::cluster_state::ClusterState;
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen, clock};
 use crate::snapshot::{Mode, Time};
 use crate::theme::{Part, Tone};
-
-use super::contexts;
-use super::text::{columns_of, shorten_middle};
-use super::widgets::paragraph;
 
 /// Maximum time for the data of a newly opened page.
 const ANSWERED_AFTER_S: u64 = 3;
@@ -129,7 +128,7 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
     lines.push(theme.line(text, Tone::Plain));
     let alarms = current_alarms(model);
     lines.push(match alarms.first() {
-        Some(worst) => theme.line(alarm_text(model, &alarms, true).trim(), worst.tone),
+        Some(worst) => theme.line(alarm_text(model, &alarms, true).trim(), Tone::from(worst.severity)),
         None if model.live.topics_as_of.is_none() => theme.line("loading", Tone::Dim),
         None => theme.line("no alarms", Tone::Good),
     });
@@ -143,13 +142,17 @@ fn current_alarms(model: &Model) -> Vec<Alarm> {
 }
 
 fn badge(alarms: &[Alarm]) -> Part {
-    if alarms.first().is_some_and(|worst| worst.tone == Tone::Bad) { Part::Alarm } else { Part::Warning }
+    if alarms.first().is_some_and(|worst| worst.severity == Severity::Critical) {
+        Part::Alarm
+    } else {
+        Part::Warning
+    }
 }
 
 /// Formats alarms as `3 alarms !!`, or with the worst one as `1 partition offline !! +2 alarms`.
 fn alarm_text(model: &Model, alarms: &[Alarm], is_named: bool) -> String {
     let Some(worst) = alarms.first() else { return String::new() };
-    let marks = if worst.tone == Tone::Bad { "!!" } else { "!" };
+    let marks = if worst.severity == Severity::Critical { "!!" } else { "!" };
     let now = if model.frozen.is_some() && model.playback.replay.is_none() { "now: " } else { "" };
     match alarms.len() as i64 {
         1 if is_named => format!(" {now}{} {marks} ", worst.text),

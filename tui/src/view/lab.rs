@@ -4,15 +4,14 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
+use super::list;
+use super::text::wrap;
+use super::widgets::{Pane, paragraph, sparkline};
 use crate::layout;
 use crate::model::lab_table::{FaultEffect, consequences};
 use crate::model::{Model, clock};
 use crate::probe::report::Report;
 use crate::theme::{Theme, Tone};
-
-use super::list;
-use super::text::wrap;
-use super::widgets::{Pane, paragraph, sparkline};
 
 /// Draws the page.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -114,7 +113,7 @@ fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
         first.push_span(theme.span(text + "  ", tone));
     }
     let first = first + theme.plain(format!("of {} acknowledged", clock::count(counts.acknowledged as i64)));
-    let pause = |pause: Option<crate::probe::pulse::Pause>| {
+    let pause = |pause: Option<crate::probe::report::Pause>| {
         pause.map_or("-".to_owned(), |pause| clock::span(pause.span))
     };
     let second = format!(

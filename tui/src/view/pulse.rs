@@ -4,17 +4,16 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 
+use super::text::{self, TIE, wrap};
+use super::widgets::{DataTable, Pane, paragraph};
+use super::{list, quorum};
 use crate::layout::{self, PANE_MARGIN, below};
-use crate::model::alarms::{Alarm, alarms};
+use crate::model::alarms::{Alarm, Severity, alarms};
 use crate::model::cluster_state::ClusterState;
 use crate::model::table::{Column, RowId};
 use crate::model::{Model, Screen, clock, overview};
 use crate::snapshot::{HiddenLists, Time};
 use crate::theme::{Theme, Tone};
-
-use super::text::{self, TIE, wrap};
-use super::widgets::{DataTable, Pane, paragraph};
-use super::{list, quorum};
 
 /// Columns of the small tables, each with the order in which it is dropped.
 type Columns = &'static [(&'static str, u8)];
@@ -141,7 +140,10 @@ fn more_alarms(count: usize) -> String {
 /// Returns the lines of the first alarms, and the number of the others. They are wrapped if all of them fit that way.
 fn alarm_lines(theme: Theme, alarms: &[Alarm], width: u16, room: usize) -> (Vec<Line<'static>>, usize) {
     let line = |alarm: &Alarm| {
-        theme.line(format!("{} {}", alarm.text, if alarm.tone == Tone::Bad { "!!" } else { "!" }), alarm.tone)
+        theme.line(
+            format!("{} {}", alarm.text, if alarm.severity == Severity::Critical { "!!" } else { "!" }),
+            Tone::from(alarm.severity),
+        )
     };
     let wrapped: Vec<Line<'static>> = alarms.iter().flat_map(|alarm| wrap(line(alarm), width, 2)).collect();
     match wrapped.len() <= room {

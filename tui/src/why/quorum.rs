@@ -4,7 +4,7 @@ use kr_client::health::FaultTolerance;
 use kr_wire::ids::NodeId;
 
 use crate::model::cluster_state::ClusterState;
-use crate::model::quorum::is_current;
+use crate::model::cluster_state::quorum::is_current;
 use crate::model::words::ids;
 use crate::snapshot::QuorumReplica;
 

@@ -1,22 +1,21 @@
 //! Test data: a cluster of three brokers, of which the second has just been fenced, and a robot that presses keys and
 //! reads the screen.
 
-use kr_tui::probe::report::Report;
-use kr_tui::requests::TrafficSummary;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_tui::act::{ChangeRequest, Fault};
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
 use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::model::lab::Node;
+use kr_tui::model::lab::{Fault, Node};
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg, PlaybackRequest};
-use kr_tui::probe::ledger::Counts;
-use kr_tui::probe::pulse::Pause;
-use kr_tui::recording::{RecordingBuffer, ScreenState};
+use kr_tui::msg::{Cmd, Msg};
+use kr_tui::probe::report::{Counts, Pause, Report};
+use kr_tui::recording::RecordingBuffer;
+use kr_tui::recording::playback::{PlaybackRequest, RecorderUpdate};
+use kr_tui::requests::TrafficSummary;
 use kr_tui::snapshot::{
     Broker, BrokerPulse, Cluster, EpochHistory, EpochStart, Group, GroupDetail, GroupMember, GroupOffset,
     Mode, Observation, ObservedValue, Partition, PartitionElr, PartitionEnds, Quorum, QuorumReplica,
@@ -58,12 +57,7 @@ impl Robot {
             ..Settings::default()
         };
         let model = Model::new(settings, theme(palette), ClusterState::default());
-        let screen_state = ScreenState {
-            settings: model.settings.clone(),
-            size: model.size,
-            cluster_state: (*model.live).clone(),
-        };
-        let buffer = RecordingBuffer::new(usize::MAX, screen_state);
+        let buffer = RecordingBuffer::new(usize::MAX, model.recorded_state());
         let mut robot = Self { model, wanted: Vec::new(), buffer, clock: NOW };
         robot.send(Msg::Resize { columns, rows });
         robot.send(Msg::Tick(NOW));
@@ -84,11 +78,13 @@ impl Robot {
     pub fn send(&mut self, msg: Msg) {
         let tick = if let Msg::Tick(now) = &msg { *now } else { self.clock };
         self.clock = tick.max(Time(self.clock.0 + 1));
-        self.buffer.record(self.clock, &msg);
+        if let Some(recorded) = msg.to_recorded() {
+            self.buffer.record(self.clock, &recorded);
+        }
         for cmd in update(&mut self.model, msg) {
             if let Cmd::Playback(PlaybackRequest::Show(moment)) = &cmd {
                 let shown = self.buffer.state_at(*moment).expect("the recording is intact");
-                update(&mut self.model, Msg::Shown(shown));
+                update(&mut self.model, Msg::Recorder(RecorderUpdate::Shown(shown)));
             }
             self.wanted.push(cmd);
         }
@@ -178,27 +174,51 @@ fn seen<T>(value: T, ago_ms: i64, source: Source) -> ObservedValue<T> {
 pub fn script() -> Vec<Msg> {
     let mut script: Vec<Msg> = [9_400, 5_400, 1_400].into_iter().map(quorum).collect();
     script.extend([
-        Msg::Observed(Observation::Cluster(seen(cluster(), 900, Source::Cluster))),
-        Msg::Observed(Observation::Topics(seen(topics(), 800, Source::Metadata))),
-        Msg::Observed(Observation::Configs(seen(configs(), 700, Source::Configs))),
-        Msg::Observed(Observation::Pulses(seen(pulses(), 600, Source::ApiVersions))),
-        Msg::Observed(Observation::Ends(seen(ends(0), 2_500, Source::ListOffsets))),
-        Msg::Observed(Observation::Ends(seen(ends(1_204), 500, Source::ListOffsets))),
-        Msg::Observed(Observation::Elr(seen(vec![elr()], 500, Source::TopicPartitions))),
-        Msg::Observed(Observation::Epochs(seen(epochs(), 400, Source::EpochProbe))),
-        Msg::Observed(Observation::Reach(seen((node(2), Reachability::Refused), 300, Source::Probe))),
-        Msg::Observed(Observation::OngoingReassignment(seen(Ok(Vec::new()), 400, Source::Reassignments))),
-        Msg::Observed(Observation::Groups(seen((groups(), Vec::new()), 300, Source::Groups))),
-        Msg::Observed(Observation::GroupDetails(seen(vec![billing(4_000)], 5_300, Source::Groups))),
-        Msg::Observed(Observation::GroupDetails(seen(vec![billing(3_000)], 300, Source::Groups))),
-        Msg::Events(events()),
-        Msg::Nodes(Time(NOW.0 - 200), Ok(lab_nodes())),
-        Msg::Traffic(TrafficSummary {
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(seen(cluster(), 900, Source::Cluster)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(seen(topics(), 800, Source::Metadata)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Configs(seen(configs(), 700, Source::Configs)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Pulses(seen(pulses(), 600, Source::ApiVersions)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Ends(seen(ends(0), 2_500, Source::ListOffsets)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Ends(seen(ends(1_204), 500, Source::ListOffsets)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Elr(seen(
+            vec![elr()],
+            500,
+            Source::TopicPartitions,
+        )))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Epochs(seen(epochs(), 400, Source::EpochProbe)))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Reach(seen(
+            (node(2), Reachability::Refused),
+            300,
+            Source::Probe,
+        )))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::OngoingReassignment(seen(
+            Ok(Vec::new()),
+            400,
+            Source::Reassignments,
+        )))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Groups(seen(
+            (groups(), Vec::new()),
+            300,
+            Source::Groups,
+        )))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::GroupDetails(seen(
+            vec![billing(4_000)],
+            5_300,
+            Source::Groups,
+        )))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::GroupDetails(seen(
+            vec![billing(3_000)],
+            300,
+            Source::Groups,
+        )))),
+        Msg::Cluster(ClusterUpdate::Events(events())),
+        Msg::Cluster(ClusterUpdate::Nodes(Time(NOW.0 - 200), Ok(lab_nodes()))),
+        Msg::Cluster(ClusterUpdate::Traffic(TrafficSummary {
             requests: 6,
             bytes: 11_200,
             budget: 1_000_000,
             ..TrafficSummary::default()
-        }),
+        })),
     ]);
     script
 }
@@ -234,8 +254,8 @@ pub fn lab_story() -> Vec<Msg> {
         error: None,
     };
     vec![
-        Msg::FaultInjected(Time(NOW.0 - 11_050), ChangeRequest::Lab(Fault::Kill, Some(node(2)))),
-        Msg::Probe(Box::new(report)),
+        Msg::Cluster(ClusterUpdate::FaultInjected(Time(NOW.0 - 11_050), Fault::Kill, Some(node(2)))),
+        Msg::Cluster(ClusterUpdate::Probe(Box::new(report))),
     ]
 }
 
@@ -255,7 +275,7 @@ fn quorum(ago: i64) -> Msg {
         voters: vec![replica(1, 0, 12), replica(2, 412, 20_100), replica(3, 0, 0)],
         observers: vec![replica(4, 3, 8)],
     };
-    Msg::Observed(Observation::Quorum(seen(Ok(quorum), ago, Source::Quorum)))
+    Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(seen(Ok(quorum), ago, Source::Quorum))))
 }
 
 fn cluster() -> Cluster {

@@ -1,5 +1,6 @@
 //! Tests of frames: their text at five sizes, and their styles in every palette.
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::event::{BrokerChange, Change, Event, EventTime};
 use kr_tui::model::contexts::ContextColor;
 use kr_tui::msg::Msg;
@@ -158,7 +159,7 @@ fn overview_at_80x24_shows_five_brokers_the_quorum_and_groups() {
         broker.id = NodeId(id);
         seen.value.brokers.push(broker);
     }
-    robot.send(Msg::Observed(Observation::Cluster(seen)));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(seen))));
     for text in ["1  up", "2  FENCED !", "3  up", "4  up", "5  up", "Active controller 3", "2 of 3 in sync"] {
         robot.expect(text);
     }
@@ -175,7 +176,11 @@ fn overview_shows_groups_with_problems_first_and_counts_the_others() {
         ..model.clone()
     };
     let groups = ((0..20).map(group).collect(), Vec::new());
-    robot.send(Msg::Observed(Observation::Groups(ObservedValue::new(groups, NOW, Source::Groups))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Groups(ObservedValue::new(
+        groups,
+        NOW,
+        Source::Groups,
+    )))));
     robot.expect("group-19").expect("14 more on page 6");
 }
 
@@ -185,7 +190,7 @@ fn timeline_does_not_count_new_brokers_as_fenced() {
     let change = Change::Unfence(BrokerChange { broker: NodeId(1), epoch: None });
     let event =
         Event { when: EventTime::At(NOW), source: Source::MetadataLog, offset: None, batch: 1, change };
-    robot.send(Msg::Events(vec![event]));
+    robot.send(Msg::Cluster(ClusterUpdate::Events(vec![event])));
     let text = robot.text();
     let lane = text.lines().find(|line| line.contains("brokers fenced")).unwrap();
     assert!(lane.ends_with(" 0 |"), "{lane}");
@@ -196,7 +201,7 @@ fn names_from_a_cluster_cannot_control_the_terminal() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
     let mut seen = robot.model.live.groups.clone().unwrap();
     seen.value.0[0].id = "a\u{1b}[2J\u{202e}".into();
-    robot.send(Msg::Observed(Observation::Groups(seen)));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Groups(seen))));
     for keys in ["1", "6", "enter"] {
         let text = robot.press(keys).expect("a\\u{1b}[2J\\u{202e}").text();
         assert!(!text.contains(['\u{1b}', '\u{202e}']), "{keys}");
@@ -211,7 +216,11 @@ fn long_topic_name_is_not_shortened_beside_columns_of_zeros() {
     let replicas = &[NodeId(1)];
     topic.push(Partition { leader: Some(NodeId(1)), epoch: None, replicas, isr: replicas, offline: &[] });
     let topics = Topics { is_complete: true, topics: vec![topic.into()], gone: Vec::new() };
-    robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+        topics,
+        NOW,
+        Source::Metadata,
+    )))));
     robot.press("4").expect(name).expect("no room for");
 }
 
@@ -227,13 +236,16 @@ fn all_tabs_have_names_at_80_columns() {
 #[test]
 fn topic_page_is_live_while_the_metadata_log_is_followed() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
-    robot.send(Msg::Traffic(TrafficSummary { is_exact: true, ..TrafficSummary::default() }));
+    robot.send(Msg::Cluster(ClusterUpdate::Traffic(TrafficSummary {
+        is_exact: true,
+        ..TrafficSummary::default()
+    })));
     robot.press("4 d");
     let later = Time(NOW.0 + 40_000);
     let mut quorum = robot.model.live.quorum.clone().unwrap();
     quorum.as_of = later;
     robot.send(Msg::Tick(later));
-    robot.send(Msg::Observed(Observation::Quorum(quorum)));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(quorum))));
     robot.expect("LIVE age");
 }
 
@@ -243,8 +255,8 @@ fn moment_before_the_start_is_not_outdated() {
     let (mut cluster, mut quorum) = (live.cluster.clone().unwrap(), live.quorum.clone().unwrap());
     (cluster.source, quorum.source) = (Source::MetadataLog, Source::MetadataLog);
     let mut robot = Robot::fresh(80, 24, Palette::Mono);
-    robot.send(Msg::Observed(Observation::Cluster(cluster)));
-    robot.send(Msg::Observed(Observation::Quorum(quorum)));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(cluster))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(quorum))));
     robot.send(Msg::Tick(Time(NOW.0 + 600_000)));
     for keys in ["space", "2", "3"] {
         let text = robot.press(keys).expect("PAUSED").text();

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use kr_client::{Client, ErrorCode, Options};
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::event::{Change, Event};
-use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poller::observer::{self, LogMessage};
-use kr_tui::poller::{self, PollOptions};
+use kr_tui::poller::{self, PollOptions, PollerCommand};
 use kr_tui::snapshot::{Observation, Source, UnknownReason};
 use kr_wire::batch::BatchBuilder;
 use kr_wire::control::{self, ControlRecord, LeaderChange};
@@ -158,7 +158,7 @@ fn start(log: fn() -> bytes::Bytes, tells_where: bool) -> (FakeCluster, Arc<Atom
 }
 
 /// Starts a poller for a cluster and returns its messages.
-fn polled(cluster: &FakeCluster) -> (mpsc::Receiver<Msg>, mpsc::UnboundedSender<PollerCommand>) {
+fn polled(cluster: &FakeCluster) -> (mpsc::Receiver<ClusterUpdate>, mpsc::UnboundedSender<PollerCommand>) {
     let mut options = Options::default();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, receiver) = mpsc::channel(64);
@@ -229,12 +229,14 @@ async fn changed_state_is_reported_before_its_event() {
         let mut in_service = Vec::new();
         loop {
             match receiver.recv().await.expect("the poller is running") {
-                Msg::Observed(Observation::Cluster(seen)) => {
+                ClusterUpdate::Observed(Observation::Cluster(seen)) => {
                     let brokers = seen.value.brokers.iter().filter(|broker| !broker.is_fenced);
                     in_service = brokers.map(|broker| broker.id).collect();
                     is_known.store(true, Ordering::Relaxed);
                 }
-                Msg::Events(events) if events.iter().any(|e| matches!(e.change, Change::Unfence(_))) => {
+                ClusterUpdate::Events(events)
+                    if events.iter().any(|e| matches!(e.change, Change::Unfence(_))) =>
+                {
                     return in_service;
                 }
                 _ => {}
@@ -268,9 +270,11 @@ async fn controller_change_is_reported_without_the_log() {
         let (mut has_quorum, mut has_log) = (false, false);
         loop {
             match receiver.recv().await.expect("the poller is running") {
-                Msg::Observed(Observation::Quorum(_)) => has_quorum = true,
-                Msg::Observed(Observation::Topics(seen)) => has_log |= seen.source == Source::MetadataLog,
-                Msg::Events(events) => {
+                ClusterUpdate::Observed(Observation::Quorum(_)) => has_quorum = true,
+                ClusterUpdate::Observed(Observation::Topics(seen)) => {
+                    has_log |= seen.source == Source::MetadataLog
+                }
+                ClusterUpdate::Events(events) => {
                     if let Some(found) = controller(&events) {
                         return found;
                     }

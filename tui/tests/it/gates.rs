@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::model::Model;
 use kr_tui::msg::Msg;
@@ -106,7 +107,7 @@ fn answered(model: &mut Model, infer: &mut EventDetector, at: Time, moved: usize
     let seen = Observation::Topics(ObservedValue::new(topics, at, Source::Metadata));
     scan_counter::of(|| {
         infer.observe(&seen);
-        update(model, Msg::Observed(seen));
+        update(model, Msg::Cluster(ClusterUpdate::Observed(seen)));
     })
 }
 

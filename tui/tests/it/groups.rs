@@ -2,9 +2,10 @@
 
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
 use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
-use kr_tui::model::playback::PlaybackPosition;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::msg::Msg;
 use kr_tui::poller::groups::report;
+use kr_tui::recording::playback::PlaybackPosition;
 use kr_tui::snapshot::{
     BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
     UnknownReason,
@@ -52,7 +53,7 @@ impl Watch {
     }
 
     fn observe(&mut self, observation: Observation) {
-        self.robot.send(Msg::Observed(observation));
+        self.robot.send(Msg::Cluster(ClusterUpdate::Observed(observation)));
     }
 
     /// Advances the clock and lists the group.
@@ -84,7 +85,7 @@ impl Watch {
         let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0));
         let reports = vec![report(self.history.add(seen))];
         let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
-        self.reports.push(Msg::Observed(seen.clone()));
+        self.reports.push(Msg::Cluster(ClusterUpdate::Observed(seen.clone())));
         self.observe(seen);
     }
 

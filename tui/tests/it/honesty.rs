@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::event::{Change, Event, EventTime};
 use kr_tui::model::Screen;
 use kr_tui::model::alarms::alarms;
@@ -45,8 +46,11 @@ fn topic_without_changes_in_the_metadata_log_is_current() {
         let mut robot = outdated();
         let quorum =
             ObservedValue { as_of: robot.model.live.now, ..robot.model.live.quorum.clone().unwrap() };
-        robot.send(Msg::Observed(Observation::Quorum(quorum)));
-        robot.send(Msg::Traffic(TrafficSummary { is_exact: true, ..TrafficSummary::default() }));
+        robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(quorum))));
+        robot.send(Msg::Cluster(ClusterUpdate::Traffic(TrafficSummary {
+            is_exact: true,
+            ..TrafficSummary::default()
+        })));
         robot.press(keys).expect("LIVE age");
     }
 }
@@ -55,11 +59,11 @@ fn topic_without_changes_in_the_metadata_log_is_current() {
 fn hidden_quorum_does_not_make_a_page_stale() {
     let mut robot = Robot::new(200, 50, Palette::Mono);
     let denied = Err(UnknownReason::Denied("needs Describe on the cluster".into()));
-    robot.send(Msg::Observed(Observation::Quorum(ObservedValue::new(
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(ObservedValue::new(
         denied,
         Time(NOW.0 - 14_000),
         Source::Quorum,
-    ))));
+    )))));
     robot.expect("LIVE age");
 }
 
@@ -97,7 +101,11 @@ fn set_legacy(robot: &mut Robot, leader: Option<NodeId>) {
         offline: &[],
     });
     let topics = Topics { is_complete: false, topics: vec![Arc::new(topic)], gone: Vec::new() };
-    robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+        topics,
+        NOW,
+        Source::Metadata,
+    )))));
 }
 
 #[test]
@@ -109,7 +117,11 @@ fn killed_single_replica_gets_no_promise_and_its_unclean_election_is_explained()
         eligible: Ok(vec![NodeId(2)]),
         last_known: Ok(vec![]),
     };
-    robot.send(Msg::Observed(Observation::Elr(ObservedValue::new(vec![elr], NOW, Source::MetadataLog))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Elr(ObservedValue::new(
+        vec![elr],
+        NOW,
+        Source::MetadataLog,
+    )))));
     let before = robot.press(":").write("partition legacy-0").press("enter").text();
     assert!(before.contains("it may lack records") && !before.contains("data loss"), "{before}");
     let (from, to) = (None, Some(NodeId(2)));
@@ -123,13 +135,13 @@ fn killed_single_replica_gets_no_promise_and_its_unclean_election_is_explained()
         is_unclean: Some(true),
     };
     let when = EventTime::At(NOW);
-    robot.send(Msg::Events(vec![Event {
+    robot.send(Msg::Cluster(ClusterUpdate::Events(vec![Event {
         when,
         source: Source::MetadataLog,
         offset: None,
         batch: 99,
         change,
-    }]));
+    }])));
     assert!(alarms(&robot.model.live).iter().any(|alarm| alarm.text.contains("election of legacy-0")));
     assert!(!robot.expect("records that were not flushed may be lost").text().contains("no problems"));
 }
@@ -147,7 +159,11 @@ fn partition_tolerates_no_failure_that_stops_the_quorum_or_has_happened() {
     robot.press("3 enter").expect("if node 1 fails, the controller quorum stops");
     let silent = UnknownReason::Unreachable("no answer".into());
     let pulse = BrokerPulse { id: NodeId(3), applied: Err(silent.clone()), round_trip: Err(silent) };
-    robot.send(Msg::Observed(Observation::Pulses(ObservedValue::new(vec![pulse], NOW, Source::ApiVersions))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Pulses(ObservedValue::new(
+        vec![pulse],
+        NOW,
+        Source::ApiVersions,
+    )))));
     assert!(said(&robot).starts_with("broker 3 is in the ISR but does not answer"), "{}", said(&robot));
 }
 
@@ -156,7 +172,11 @@ fn answer_from_before_a_failure_does_not_explain_it() {
     let mut robot = Robot::new(200, 50, Palette::Mono);
     let round_trip = Ok(Duration::from_millis(2));
     let pulse = BrokerPulse { id: NodeId(2), applied: Err(UnknownReason::NotAsked), round_trip };
-    robot.send(Msg::Observed(Observation::Pulses(ObservedValue::new(vec![pulse], NOW, Source::ApiVersions))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Pulses(ObservedValue::new(
+        vec![pulse],
+        NOW,
+        Source::ApiVersions,
+    )))));
     let text =
         robot.press(":").write("partition orders-0").press("enter").expect("broker 2 is fenced").text();
     assert!(!text.contains("its process answers"), "{text}");

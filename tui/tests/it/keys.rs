@@ -4,15 +4,18 @@
 use std::collections::HashSet;
 
 use kr_tui::act::CommandResult;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::model::{Model, Overlay};
-use kr_tui::msg::{Cmd, Key, KeyCode, Msg, PollerCommand, RunningCommand};
+use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::poller::PollerCommand;
+use kr_tui::recording::input::{Key, KeyCode};
+use kr_tui::requests::{Failure, Purpose};
 use kr_tui::snapshot::Time;
 use kr_tui::theme::Palette;
 use kr_tui::update::update;
 
 use crate::fixture::{NOW, Robot};
-use kr_tui::requests::{Failure, Purpose};
 
 /// Pages with the keys that open them.
 const PAGES: &[(&str, &str)] = &[
@@ -59,7 +62,7 @@ fn robot(keys: &str) -> Robot {
 
 fn errands(robot: &Robot) -> Vec<RunningCommand> {
     let sent = robot.wanted.iter().filter_map(|cmd| match cmd {
-        Cmd::Poll(PollerCommand::Act(command_run)) => Some(command_run.clone()),
+        Cmd::Task(TaskCommand::Act(command_run)) => Some(command_run.clone()),
         _ => None,
     });
     sent.collect()
@@ -108,8 +111,8 @@ fn effects(model: &Model, msg: Msg) -> (Model, Vec<Cmd>) {
 /// Returns true if the command changes the cluster. A dry run does not.
 fn is_change(cmd: &Cmd) -> bool {
     match cmd {
-        Cmd::Poll(PollerCommand::Act(command_run)) => !command_run.is_trial,
-        Cmd::Poll(PollerCommand::Probe(_)) => true,
+        Cmd::Task(TaskCommand::Act(command_run)) => !command_run.is_trial,
+        Cmd::Task(TaskCommand::Probe(_)) => true,
         _ => false,
     }
 }
@@ -143,7 +146,13 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
         ("read-only", |robot| robot.model.settings.is_read_only = true),
         ("no broker", |robot| {
             let (at, purpose, error) = (Time(NOW.0 + 1), Purpose::Connect, "refused".into());
-            robot.send(Msg::Failed(Failure { at, purpose, node: None, error, is_total: true }));
+            robot.send(Msg::Cluster(ClusterUpdate::Failed(Failure {
+                at,
+                purpose,
+                node: None,
+                error,
+                is_total: true,
+            })));
         }),
     ];
     for (restriction, restrict) in restrict {
@@ -155,9 +164,8 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
                 let (_, wanted) = effects(&robot.model, Msg::Key(key));
                 // The supervisor undoes faults of a development cluster even if no broker responds.
                 let is_fault = restriction == "no broker" && name == "lab";
-                let acts = wanted
-                    .iter()
-                    .any(|cmd| is_change(cmd) || matches!(cmd, Cmd::Poll(PollerCommand::Act(_))));
+                let acts =
+                    wanted.iter().any(|cmd| is_change(cmd) || matches!(cmd, Cmd::Task(TaskCommand::Act(_))));
                 assert!(is_fault || !acts, "{restriction}, {name}, {key:?}: {wanted:?}");
             }
         }

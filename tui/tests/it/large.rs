@@ -1,14 +1,15 @@
 //! Test data: a cluster with 100,000 partitions in 10,000 topics, and 30 brokers, of which one has been fenced for
 //! three hours.
 
-use kr_tui::requests::TrafficSummary;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
 use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::Msg;
+use kr_tui::requests::TrafficSummary;
 use kr_tui::snapshot::{
     Broker, Cluster, Mode, Observation, ObservedValue, Partition, Quorum, QuorumReplica, Source, Time,
     TopicColumns, Topics,
@@ -92,7 +93,11 @@ pub fn quorum(at: Time) -> Msg {
         voters: (101..=103).map(replica).collect(),
         observers: (1..=BROKERS).map(replica).collect(),
     };
-    Msg::Observed(Observation::Quorum(ObservedValue::new(Ok(quorum), at, Source::Quorum)))
+    Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(ObservedValue::new(
+        Ok(quorum),
+        at,
+        Source::Quorum,
+    ))))
 }
 
 fn cluster(at: Time) -> Msg {
@@ -111,7 +116,11 @@ fn cluster(at: Time) -> Msg {
         zookeeper_controller: None,
         brokers: (1..=BROKERS).map(broker).collect(),
     };
-    Msg::Observed(Observation::Cluster(ObservedValue::new(cluster, at, Source::Cluster)))
+    Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(ObservedValue::new(
+        cluster,
+        at,
+        Source::Cluster,
+    ))))
 }
 
 /// Returns the events of the fenced broker and the 10,000 ISRs that shrank with it.
@@ -141,7 +150,7 @@ fn events(at: Time) -> Msg {
             epoch: Some(LeaderEpoch(4)),
         })));
     }
-    Msg::Events(events)
+    Msg::Cluster(ClusterUpdate::Events(events))
 }
 
 /// Returns a core that has received this data.
@@ -157,9 +166,9 @@ pub fn model(columns: u16, rows: u16) -> Model {
         cluster(NOW),
         quorum(Time(NOW.0 - 1000)),
         quorum(NOW),
-        Msg::Observed(Observation::Topics(topics(NOW))),
+        Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(topics(NOW)))),
         events(NOW),
-        Msg::Traffic(traffic),
+        Msg::Cluster(ClusterUpdate::Traffic(traffic)),
     ];
     for msg in script {
         update(&mut model, msg);

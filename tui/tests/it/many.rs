@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use kr_client::Options;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::displayed::DisplayedContent;
 use kr_tui::model::unrecorded::UnrecordedObservation;
-use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poll_schedule::Budget;
-use kr_tui::poller::{self, PollOptions};
+use kr_tui::poller::{self, PollOptions, PollerCommand};
 use kr_tui::snapshot::Observation;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -39,11 +39,11 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let watched = timeout(LEADER_TIMEOUT, async {
         while reports < REPORTS || partitions == 0 || counted == 0 || largest == 0 {
             match receiver.recv().await.expect("the poller is running") {
-                Msg::Observed(Observation::Topics(seen)) => {
+                ClusterUpdate::Observed(Observation::Topics(seen)) => {
                     polls += 1;
                     partitions = seen.value.topics.iter().map(|topic| topic.len()).sum();
                 }
-                Msg::Traffic(traffic) => {
+                ClusterUpdate::Traffic(traffic) => {
                     reports += 1;
                     requests += traffic.requests;
                     let is_measurement =
@@ -51,7 +51,7 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
                     let measurements = traffic.calls.iter().filter(|call| is_measurement(&call.what));
                     largest = measurements.map(|call| call.bytes).fold(largest, u64::max);
                 }
-                Msg::Unrecorded(_, UnrecordedObservation::Throughput(topics)) => {
+                ClusterUpdate::Unrecorded(_, UnrecordedObservation::Throughput(topics)) => {
                     counted = topics.len().max(counted)
                 }
                 _ => {}

@@ -1,8 +1,10 @@
 //! Test with random keys, mouse events, screen sizes and responses. Nothing may panic or draw outside its area. The
 //! failure message contains the seed, which reproduces the input.
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
-use kr_tui::msg::{Key, KeyCode, Mouse, MouseAction, Msg};
+use kr_tui::msg::Msg;
+use kr_tui::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use kr_tui::snapshot::{Observation, ObservedValue, Source, Time, Topics};
 use kr_tui::theme::Palette;
 
@@ -23,11 +25,15 @@ impl Noise {
         match self.next(20) {
             0 => Msg::Resize { columns: self.next(301) as u16, rows: self.next(101) as u16 },
             1 => script[self.next(script.len() as u64) as usize].clone(),
-            2 => Msg::Events(events()),
+            2 => Msg::Cluster(ClusterUpdate::Events(events())),
             3 => {
                 let is_complete = self.next(2) == 0;
                 let none = Topics { is_complete, topics: Vec::new(), gone: vec!["orders".into()] };
-                Msg::Observed(Observation::Topics(ObservedValue::new(none, NOW, Source::Metadata)))
+                Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+                    none,
+                    NOW,
+                    Source::Metadata,
+                ))))
             }
             4 => Msg::Tick(Time(NOW.0 + self.next(100_000) as i64)),
             5 => Msg::Paste("a\u{1b}[31m\u{202e}isr<rf".to_owned()),

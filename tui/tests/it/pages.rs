@@ -9,11 +9,12 @@ use kr_client::admin::{
 };
 use kr_client::health::BlockingTransaction;
 use kr_tui::act::CommandResult;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::model::throughput::{TopicMeasurement, Writes};
 use kr_tui::model::unrecorded::{
     AclList, EffectiveConfig, EffectiveConfigs, Readers, TransactionList, UnrecordedObservation,
 };
-use kr_tui::msg::{Cmd, Msg, PollerCommand, RunningCommand};
+use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
 use kr_tui::snapshot::{Known, Observation, ObservedValue, Search, Source, Time, UnknownReason};
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
@@ -95,22 +96,29 @@ fn hanging(doubt: Option<&str>) -> Msg {
         held_back: 63,
         doubt: doubt.map(str::to_owned),
     }];
-    Msg::Observed(Observation::Transactions(ObservedValue::new(
+    Msg::Cluster(ClusterUpdate::Observed(Observation::Transactions(ObservedValue::new(
         Search { found, gap: None },
         NOW,
         Source::ListOffsets,
-    )))
+    ))))
 }
 
 /// Returns the messages with the data of all these pages.
 pub fn script() -> Vec<Msg> {
     let rates = [800, 1_500, 2_900, 2_400, 2_400, 2_400].into_iter().zip(-5..);
     let rate = |(records, step): (u64, i64)| {
-        Msg::Unrecorded(Time(NOW.0 + step * 2_000), measured("orders", records, Ok(records * 500)))
+        Msg::Cluster(ClusterUpdate::Unrecorded(
+            Time(NOW.0 + step * 2_000),
+            measured("orders", records, Ok(records * 500)),
+        ))
     };
     let readers = Readers { by_topic: [("orders".into(), vec!["billing".into()])].into(), gap: None };
     let others = [UnrecordedObservation::Readers(readers), configs(), transactions(), acls()];
-    rates.map(rate).chain(others.map(|seen| Msg::Unrecorded(NOW, seen))).chain([hanging(None)]).collect()
+    rates
+        .map(rate)
+        .chain(others.map(|seen| Msg::Cluster(ClusterUpdate::Unrecorded(NOW, seen))))
+        .chain([hanging(None)])
+        .collect()
 }
 
 fn robot(columns: u16, rows: u16) -> Robot {
@@ -121,7 +129,7 @@ fn robot(columns: u16, rows: u16) -> Robot {
 
 fn sent(robot: &Robot) -> Vec<RunningCommand> {
     let command = |cmd: &Cmd| match cmd {
-        Cmd::Poll(PollerCommand::Act(command)) => Some(command.clone()),
+        Cmd::Task(TaskCommand::Act(command)) => Some(command.clone()),
         _ => None,
     };
     robot.wanted.iter().filter_map(command).collect()
@@ -192,7 +200,10 @@ fn topic_page_shows_rates_groups_and_configs() {
 #[test]
 fn denied_sizes_name_the_right_and_keep_the_record_rate() {
     let mut robot = robot(80, 24);
-    robot.send(Msg::Unrecorded(NOW, measured("audit", 1, Err(UnknownReason::Denied("no right".into())))));
+    robot.send(Msg::Cluster(ClusterUpdate::Unrecorded(
+        NOW,
+        measured("audit", 1, Err(UnknownReason::Denied("no right".into()))),
+    )));
     robot.press("4").expect("BYTES/S needs Describe on the cluster");
     assert!(line_with(&robot, "audit").ends_with("0.5 ?"), "{}", robot.text());
 }
@@ -329,7 +340,7 @@ fn unknown_list_is_not_shown_as_empty() {
         ("9", UnrecordedObservation::Transactions(Ok(hidden))),
     ] {
         let mut robot = Robot::new(80, 24, Palette::Mono);
-        robot.press(key).expect("loading").send(Msg::Unrecorded(NOW, seen));
+        robot.press(key).expect("loading").send(Msg::Cluster(ClusterUpdate::Unrecorded(NOW, seen)));
         let text = robot.expect("this user needs Describe").text();
         assert!(
             !text.contains("no ACLs") && !text.contains("no transactional") && !text.contains("ACLs: 0"),

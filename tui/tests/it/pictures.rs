@@ -5,6 +5,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
@@ -49,7 +50,10 @@ fn earlier_writes() -> impl Iterator<Item = Msg> {
             size: None,
             writes: Ok(writes),
         };
-        Msg::Unrecorded(Time(NOW.0 + step * 2_000), UnrecordedObservation::Throughput(vec![measurement]))
+        Msg::Cluster(ClusterUpdate::Unrecorded(
+            Time(NOW.0 + step * 2_000),
+            UnrecordedObservation::Throughput(vec![measurement]),
+        ))
     })
 }
 
@@ -57,8 +61,9 @@ fn earlier_writes() -> impl Iterator<Item = Msg> {
 pub fn incident(columns: u16, rows: u16) -> Robot {
     let mut robot = Robot::fresh(columns, rows, Palette::Dark);
     // The story of the group replaces its two polls in the script.
-    let cluster =
-        script().into_iter().filter(|msg| !matches!(msg, Msg::Observed(Observation::GroupDetails(_))));
+    let cluster = script()
+        .into_iter()
+        .filter(|msg| !matches!(msg, Msg::Cluster(ClusterUpdate::Observed(Observation::GroupDetails(_)))));
     let messages = cluster.chain(groups::story()).chain(earlier_writes()).chain(pages::script());
     messages.for_each(|msg| robot.send(msg));
     robot

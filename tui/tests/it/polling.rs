@@ -1,15 +1,15 @@
 //! Tests of the poller: its observations, events, failures and requests.
 
-use kr_tui::displayed::DisplayedContent;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, ErrorCode, Options};
+use kr_tui::cluster_update::ClusterUpdate;
+use kr_tui::displayed::DisplayedContent;
 use kr_tui::event::{Change, Event, EventTime};
 use kr_tui::model::unrecorded::UnrecordedObservation;
-use kr_tui::msg::{DataRequest, Msg, PollerCommand};
-use kr_tui::poller::{self, PollOptions, requests};
+use kr_tui::poller::{self, DataRequest, PollOptions, PollerCommand, requests};
 use kr_tui::snapshot::{Mode, Observation, PartitionEnds, Time, UnknownReason};
 use kr_wire::compression::Codec;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
@@ -28,7 +28,7 @@ const OFFSET_FOR_LEADER_EPOCH: i16 = 23;
 const DESCRIBE_ACLS: i16 = 29;
 
 struct Polled {
-    receiver: mpsc::Receiver<Msg>,
+    receiver: mpsc::Receiver<ClusterUpdate>,
     wants: mpsc::UnboundedSender<PollerCommand>,
 }
 
@@ -43,13 +43,13 @@ fn poll(bootstrap: &[String]) -> Polled {
 
 impl Polled {
     /// Waits for a matching message.
-    async fn wait<T>(&mut self, what: &str, mut find: impl FnMut(Msg) -> Option<T>) -> T {
+    async fn wait<T>(&mut self, what: &str, mut find: impl FnMut(ClusterUpdate) -> Option<T>) -> T {
         let mut seen = Vec::new();
         let found = timeout(LEADER_TIMEOUT, async {
             loop {
-                let msg = self.receiver.recv().await.expect("the poller is running");
-                seen.push(format!("{msg:?}").chars().take(200).collect::<String>());
-                if let Some(found) = find(msg) {
+                let update = self.receiver.recv().await.expect("the poller is running");
+                seen.push(format!("{update:?}").chars().take(200).collect::<String>());
+                if let Some(found) = find(update) {
                     return found;
                 }
             }
@@ -61,16 +61,16 @@ impl Polled {
     }
 
     async fn observed<T>(&mut self, what: &str, mut find: impl FnMut(Observation) -> Option<T>) -> T {
-        let find = |msg| match msg {
-            Msg::Observed(seen) => find(seen),
+        let find = |update| match update {
+            ClusterUpdate::Observed(seen) => find(seen),
             _ => None,
         };
         self.wait(what, find).await
     }
 
     async fn event(&mut self, what: &str, is_it: impl Fn(&Change) -> bool) -> Event {
-        let find = |msg| match msg {
-            Msg::Events(events) => events.into_iter().find(|event| is_it(&event.change)),
+        let find = |update| match update {
+            ClusterUpdate::Events(events) => events.into_iter().find(|event| is_it(&event.change)),
             _ => None,
         };
         self.wait(what, find).await
@@ -119,8 +119,8 @@ async fn unreachable_cluster_is_reported_and_found_when_it_returns() {
     let mut polled = poll(&[address]);
     for _ in 0..2 {
         let failure = polled
-            .wait("the failure", |msg| match msg {
-                Msg::Failed(failure) => Some(failure),
+            .wait("the failure", |update| match update {
+                ClusterUpdate::Failed(failure) => Some(failure),
                 _ => None,
             })
             .await;
@@ -238,8 +238,10 @@ async fn writes_of_the_displayed_topic_are_measured_at_its_leaders() {
     polled.wants.send(PollerCommand::Focus(focus)).unwrap();
     let written = batch(&["a", "b", "c"], Codec::None);
     let writes = polled
-        .wait("the writes", |msg| {
-            let Msg::Unrecorded(_, UnrecordedObservation::Throughput(mut found)) = msg else { return None };
+        .wait("the writes", |update| {
+            let ClusterUpdate::Unrecorded(_, UnrecordedObservation::Throughput(mut found)) = update else {
+                return None;
+            };
             let found = found.pop().inspect(|last| assert_eq!((&*last.topic, found.len()), ("t", 0)))?;
             let mut state = cluster.state();
             for index in 0..2 {
@@ -267,8 +269,8 @@ async fn missing_authorizer_and_missing_right_are_reasons_instead_of_an_empty_li
         let focus = DisplayedContent { acls: true, ..DisplayedContent::default() };
         polled.wants.send(PollerCommand::Focus(focus)).unwrap();
         let acls = polled
-            .wait("the ACLs", |msg| match msg {
-                Msg::Unrecorded(_, UnrecordedObservation::Acls(acls)) => Some(acls),
+            .wait("the ACLs", |update| match update {
+                ClusterUpdate::Unrecorded(_, UnrecordedObservation::Acls(acls)) => Some(acls),
                 _ => None,
             })
             .await;
@@ -308,11 +310,11 @@ async fn single_request_is_answered_and_requests_are_counted() {
     polled.wants.send(PollerCommand::Ask(DataRequest::Reach(NodeId(1)))).unwrap();
     let (mut config, mut reach, mut calls) = (None, None, 0);
     polled
-        .wait("configs, reach and traffic", |msg| {
-            match msg {
-                Msg::Observed(Observation::Configs(seen)) => config = Some(seen.value),
-                Msg::Observed(Observation::Reach(seen)) => reach = Some(seen.value),
-                Msg::Traffic(traffic) => calls += traffic.calls.len(),
+        .wait("configs, reach and traffic", |update| {
+            match update {
+                ClusterUpdate::Observed(Observation::Configs(seen)) => config = Some(seen.value),
+                ClusterUpdate::Observed(Observation::Reach(seen)) => reach = Some(seen.value),
+                ClusterUpdate::Traffic(traffic) => calls += traffic.calls.len(),
                 _ => {}
             }
             (config.is_some() && reach.is_some() && calls > 3).then_some(())

@@ -10,8 +10,9 @@ use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
 use kr_tui::model::records::{SearchState, SearchUpdate};
-use kr_tui::msg::{Cmd, Mouse, MouseAction, Msg, PollerCommand};
-use kr_tui::poller::records;
+use kr_tui::msg::{Cmd, Msg, TaskCommand};
+use kr_tui::record_search;
+use kr_tui::recording::input::{Mouse, MouseAction};
 use kr_tui::theme::Palette;
 use kr_wire::batch::BatchBuilder;
 use kr_wire::ids::{Offset, PartitionId};
@@ -83,10 +84,10 @@ impl Browser {
     async fn until(&mut self, holds: impl Fn(&Robot) -> bool) -> &mut Robot {
         for cmd in std::mem::take(&mut self.robot.wanted) {
             match cmd {
-                Cmd::Poll(PollerCommand::Search(serial, request)) => {
+                Cmd::Task(TaskCommand::Search(serial, request)) => {
                     let mut options = Options::default();
                     options.set_bootstrap(&self.cluster.bootstrap()).unwrap();
-                    self.search = Some(records::start(
+                    self.search = Some(record_search::start(
                         options,
                         Ok(self.registry.clone()),
                         serial,
@@ -94,7 +95,7 @@ impl Browser {
                         self.messages.0.clone(),
                     ));
                 }
-                Cmd::Poll(PollerCommand::CancelSearch) => self.search = None,
+                Cmd::Task(TaskCommand::CancelSearch) => self.search = None,
                 _ => {}
             }
         }
@@ -172,7 +173,7 @@ async fn following_adds_new_records_and_keeps_the_selected_one() {
     browser.produce(4..6);
     browser.shows("6 records").await.expect("cart-5").press("enter").expect("cart-2");
     browser.press("esc esc");
-    assert_eq!(browser.robot.wanted.last(), Some(&Cmd::Poll(PollerCommand::CancelSearch)));
+    assert_eq!(browser.robot.wanted.last(), Some(&Cmd::Task(TaskCommand::CancelSearch)));
 }
 
 #[tokio::test]
@@ -184,7 +185,7 @@ async fn silent_broker_is_reported_and_does_not_delay_other_partitions() {
     browser.search("cart").shows("5 matches").await;
     let robot = browser.shows("! waiting for partition 1: ").await;
     robot.press("esc").expect("stopped early").expect("cart-8");
-    assert_eq!(robot.wanted.last(), Some(&Cmd::Poll(PollerCommand::CancelSearch)));
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Task(TaskCommand::CancelSearch)));
 }
 
 #[tokio::test]
@@ -204,7 +205,7 @@ async fn damaged_partition_is_reported_and_the_result_is_marked_incomplete() {
 async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
     let mut browser = Browser::open(10);
     let robot = browser.press("f").shows("10 records").await.press("enter 3");
-    assert!(robot.wanted.contains(&Cmd::Poll(PollerCommand::CancelSearch)) && robot.model.records.is_none());
+    assert!(robot.wanted.contains(&Cmd::Task(TaskCommand::CancelSearch)) && robot.model.records.is_none());
     robot.press("-").expect("Records of orders");
 }
 

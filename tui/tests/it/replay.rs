@@ -1,5 +1,6 @@
 //! Tests of recordings: a replay shows identical frames, and earlier moments can be shown.
 
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
 use kr_tui::model::clock::Zone;
@@ -18,7 +19,8 @@ fn still(at: Time) -> still::FrameOptions {
 #[test]
 fn replay_shows_identical_frames() {
     // The nodes of a development cluster are not recorded, because they are not part of the Kafka cluster.
-    let script: Vec<Msg> = script().into_iter().filter(|msg| !matches!(msg, Msg::Nodes(..))).collect();
+    let script: Vec<Msg> =
+        script().into_iter().filter(|msg| !matches!(msg, Msg::Cluster(ClusterUpdate::Nodes(..)))).collect();
     for seed in 1..=6_u64 {
         let mut noise = Noise(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let mut robot = Robot::fresh(100, 30, Palette::Dark);
@@ -54,9 +56,9 @@ fn watched() -> Robot {
             let at = kr_tui::event::EventTime::At(now);
             let batch = second.unsigned_abs();
             let events = events().split_off(1).into_iter();
-            robot.send(Msg::Events(
+            robot.send(Msg::Cluster(ClusterUpdate::Events(
                 events.map(|event| kr_tui::event::Event { when: at, batch, ..event }).collect(),
-            ));
+            )));
         }
     }
     robot

@@ -4,10 +4,14 @@ use std::collections::BTreeSet;
 
 use kr_client::health::{BlockingTransaction, StuckRebalance};
 use kr_tui::act::CommandResult;
+use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::COMMANDS;
 use kr_tui::event::{Change, Event, EventTime};
 use kr_tui::model::table::Entity;
-use kr_tui::msg::{Cmd, DataRequest, Mouse, MouseAction, Msg, PollerCommand, RunningCommand};
+use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::poller::{DataRequest, PollerCommand};
+use kr_tui::recording::input::{Mouse, MouseAction};
+use kr_tui::requests::{Failure, Purpose};
 use kr_tui::snapshot::{
     BrokerPulse, HiddenLists, Observation, ObservedValue, Search, Source, Time, Topics, UnknownReason,
 };
@@ -15,7 +19,6 @@ use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 
 use crate::fixture::{NOW, Robot, events, topic_partition};
-use kr_tui::requests::{Failure, Purpose};
 
 /// Command, keys that run it, and a text that is on the screen afterwards.
 const ROADS: &[(&str, &str, &str)] = &[
@@ -138,12 +141,20 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
         doubt: None,
     };
     let found = Search { found: vec![transaction], gap: None };
-    robot.send(Msg::Observed(Observation::Transactions(ObservedValue::new(found, NOW, Source::ListOffsets))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Transactions(ObservedValue::new(
+        found,
+        NOW,
+        Source::ListOffsets,
+    )))));
     let state = robot.model.cluster_state().group_details["billing"].latest.value.state.to_string();
     let stuck =
         StuckRebalance { group: "billing".to_owned(), state, waits_for: vec!["frozen-pod".to_owned()] };
     let found = Search { found: vec![stuck], gap: None };
-    robot.send(Msg::Observed(Observation::Rebalances(ObservedValue::new(found, NOW, Source::Groups))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Rebalances(ObservedValue::new(
+        found,
+        NOW,
+        Source::Groups,
+    )))));
     robot.expect("hanging transaction in audit-0").expect("stuck rebalance of group billing");
     robot.press(":").write("group billing").press("enter").expect("it waits for frozen-pod");
     robot.press(":").write("partition audit-0").press("enter").expect("kr txn hung --topic audit --abort");
@@ -153,7 +164,11 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
 fn lists_name_the_right_that_they_lack() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
     let hidden = HiddenLists { topics: Some("no topic right".into()), groups: Some("no group right".into()) };
-    robot.send(Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, NOW, Source::Metadata))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Hidden(ObservedValue::new(
+        hidden,
+        NOW,
+        Source::Metadata,
+    )))));
     robot.expect("Health (incomplete)").press("4").expect("no topic right");
     robot.press("6").expect("lag of visible topics only; no group right");
 }
@@ -175,7 +190,11 @@ fn cursor_takes_the_next_row_when_its_topic_is_deleted() {
     robot.press("4 down");
     assert_eq!(robot.model.list().cursor, Some(Entity::Topic("orders".into())));
     let gone = Topics { is_complete: false, topics: Vec::new(), gone: vec!["orders".into()] };
-    robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(gone, NOW, Source::Metadata))));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+        gone,
+        NOW,
+        Source::Metadata,
+    )))));
     assert_eq!(robot.model.list().cursor, Some(Entity::Topic("pay.settled.v2".into())));
 }
 
@@ -184,7 +203,7 @@ fn paused_screen_stays_and_counts_newer_events() {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     robot.press("7 space");
     let before = robot.model.list().rows.len();
-    robot.send(Msg::Events(events()));
+    robot.send(Msg::Cluster(ClusterUpdate::Events(events())));
     assert_eq!(robot.model.list().rows.len(), before);
     robot.expect("PAUSED at 12:04:31 (-0ms), 18 newer events");
     robot.press("space");
@@ -242,7 +261,7 @@ fn election_is_sent_only_after_confirmation() {
 /// Returns the commands that were sent, including dry runs.
 fn errands(robot: &Robot) -> Vec<RunningCommand> {
     let sent = robot.wanted.iter().filter_map(|cmd| match cmd {
-        Cmd::Poll(PollerCommand::Act(command_run)) => Some(command_run.clone()),
+        Cmd::Task(TaskCommand::Act(command_run)) => Some(command_run.clone()),
         _ => None,
     });
     sent.collect()
@@ -353,10 +372,16 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
     let silent = UnknownReason::Unreachable("refused".into());
     let pulse = BrokerPulse { id: NodeId(3), applied: Err(silent.clone()), round_trip: Err(silent) };
     let pulses = ObservedValue::new(vec![pulse], NOW, Source::ApiVersions);
-    robot.send(Msg::Observed(Observation::Pulses(pulses)));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Pulses(pulses))));
     robot.send(Msg::Tick(Time(NOW.0 + 50_000)));
     let (at, purpose, error) = (Time(NOW.0 + 49_000), Purpose::Quorum, "no answer".into());
-    robot.send(Msg::Failed(Failure { at, purpose, node: None, error, is_total: false }));
+    robot.send(Msg::Cluster(ClusterUpdate::Failed(Failure {
+        at,
+        purpose,
+        node: None,
+        error,
+        is_total: false,
+    })));
     robot.expect("NO QUORUM for 51.").expect("s old -+");
     robot
         .expect("1 of 3 in sync: NO MAJORITY !!!  lost: 2,3")
@@ -416,7 +441,7 @@ fn event_is_shown_completely_and_opens_its_object() {
     };
     let event =
         Event { when: EventTime::At(NOW), source: Source::MetadataLog, offset: None, batch: 99, change };
-    robot.send(Msg::Events(vec![event]));
+    robot.send(Msg::Cluster(ClusterUpdate::Events(vec![event])));
     robot.press("7 enter");
     let letters: usize = robot.text().matches('a').count();
     assert!(letters >= 90, "{}", robot.text());

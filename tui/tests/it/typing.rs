@@ -2,7 +2,8 @@
 
 use kr_tui::act::CommandResult;
 use kr_tui::commands::{COMMANDS, CommandAction};
-use kr_tui::msg::{Cmd, Msg, PollerCommand};
+use kr_tui::msg::{Cmd, Msg, TaskCommand};
+use kr_tui::poller::PollerCommand;
 use kr_tui::snapshot::Time;
 use kr_tui::theme::Palette;
 
@@ -77,7 +78,7 @@ fn rest_of_an_answer_is_ignored_after_its_dialog_has_closed() {
     const ASKED: &str = "5 / a u d i t enter g p";
     assert_text_is_harmless(&mut robot(&format!("{ASKED} n")), "after no");
     let mut robot = robot(&format!("{ASKED} y"));
-    let Some(Cmd::Poll(PollerCommand::Act(sent))) = robot.wanted.pop() else { panic!("nothing was sent") };
+    let Some(Cmd::Task(TaskCommand::Act(sent))) = robot.wanted.pop() else { panic!("nothing was sent") };
     robot.send(Msg::CommandEnded(sent, CommandResult::default()));
     assert_text_is_harmless(&mut robot, "after yes");
     robot.send(Msg::Tick(Time(NOW.0 + 2_000)));

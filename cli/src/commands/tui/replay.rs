@@ -11,7 +11,7 @@ use kr_tui::export::format::ExportFormat;
 use kr_tui::export::still::{self, FrameOptions};
 use kr_tui::model::Settings;
 use kr_tui::model::clock::Zone;
-use kr_tui::msg::Key;
+use kr_tui::recording::input::Key;
 use kr_tui::recording::{self, RecordingBuffer};
 use kr_tui::snapshot::Time;
 use kr_tui::theme::Theme;
@@ -62,9 +62,9 @@ impl OpenedRecording {
     pub(super) fn show(mut self, speed: f64) -> Result<ScreenSource, CliError> {
         let reader = self
             .buffer
-            .reader_at(kr_tui::model::playback::PlaybackPosition::at(self.end))
+            .reader_at(kr_tui::recording::playback::PlaybackPosition::at(self.end))
             .map_err(damaged)?;
-        let settings = Settings { is_read_only: true, ..reader.screen_state.settings };
+        let settings = Settings { is_read_only: true, ..reader.state.settings.into() };
         Ok(ScreenSource::Replay { settings, buffer: Box::new(self.buffer), from: self.from, speed })
     }
 

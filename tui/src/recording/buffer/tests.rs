@@ -7,9 +7,10 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use proptest::prelude::*;
 
 use super::*;
+use crate::cluster_update::ClusterUpdate;
 use crate::event::{Change, Event, EventTime};
-use crate::model::playback::PlaybackPosition;
-use crate::msg::{Key, KeyCode};
+use crate::model::unrecorded::{Readers, UnrecordedObservation};
+use crate::recording::playback::PlaybackPosition;
 use crate::requests::TrafficSummary;
 use crate::snapshot::{
     Broker, BrokerPulse, Cluster, HiddenLists, Observation, ObservedValue, Partition, PartitionEnds, Quorum,
@@ -31,12 +32,16 @@ fn topic(name: &str, leader: i32, epoch: i32) -> Arc<TopicColumns> {
     Arc::new(columns)
 }
 
-fn topics(at: i64, topics: Vec<Arc<TopicColumns>>) -> Msg {
+fn topics(at: i64, topics: Vec<Arc<TopicColumns>>) -> RecordedMessage {
     let topics = Topics { is_complete: true, topics, gone: Vec::new() };
-    Msg::Observed(Observation::Topics(ObservedValue::new(topics, Time(at), Source::Metadata)))
+    RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Topics(ObservedValue::new(
+        topics,
+        Time(at),
+        Source::Metadata,
+    ))))
 }
 
-fn ends(at: i64, end: i64) -> Msg {
+fn ends(at: i64, end: i64) -> RecordedMessage {
     let ends = PartitionEnds {
         topic_partition: TopicPartition::new("t", PartitionId(0)),
         high_watermark: Ok(Offset(end)),
@@ -46,10 +51,14 @@ fn ends(at: i64, end: i64) -> Msg {
             (NodeId(2), Err(UnknownReason::Unreachable("broker 2".into()))),
         ],
     };
-    Msg::Observed(Observation::Ends(ObservedValue::new(vec![ends], Time(at), Source::ListOffsets)))
+    RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Ends(ObservedValue::new(
+        vec![ends],
+        Time(at),
+        Source::ListOffsets,
+    ))))
 }
 
-fn cluster(at: i64, is_fenced: bool) -> Msg {
+fn cluster(at: i64, is_fenced: bool) -> RecordedMessage {
     let broker = |id| Broker { id: NodeId(id), address: "h:1".into(), rack: None, is_fenced, epoch: None };
     let cluster = Cluster {
         id: Some("c".into()),
@@ -59,10 +68,14 @@ fn cluster(at: i64, is_fenced: bool) -> Msg {
         zookeeper_controller: None,
         brokers: vec![broker(1), broker(2), broker(3)],
     };
-    Msg::Observed(Observation::Cluster(ObservedValue::new(cluster, Time(at), Source::Cluster)))
+    RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Cluster(ObservedValue::new(
+        cluster,
+        Time(at),
+        Source::Cluster,
+    ))))
 }
 
-fn quorum(at: i64) -> Msg {
+fn quorum(at: i64) -> RecordedMessage {
     let replica = |id: i32| QuorumReplica {
         id: NodeId(id),
         directory: Some("5L6g3nShT-eMCtK--X86sw".into()),
@@ -78,25 +91,39 @@ fn quorum(at: i64) -> Msg {
         voters: (1..=3).map(replica).collect(),
         observers: Vec::new(),
     };
-    Msg::Observed(Observation::Quorum(ObservedValue::new(Ok(quorum), Time(at), Source::Quorum)))
+    RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Quorum(ObservedValue::new(
+        Ok(quorum),
+        Time(at),
+        Source::Quorum,
+    ))))
 }
 
-fn event(at: i64, batch: u64) -> Msg {
+fn event(at: i64, batch: u64) -> RecordedMessage {
     let change = Change::TopicDeleted { topic: "gone".into() };
     let when = EventTime::Between(Time(at - 1), Time(at));
-    Msg::Events(vec![Event { when, source: Source::Metadata, offset: None, batch, change }])
+    RecordedMessage::Cluster(ClusterUpdate::Events(vec![Event {
+        when,
+        source: Source::Metadata,
+        offset: None,
+        batch,
+        change,
+    }]))
 }
 
-fn hidden(at: i64, value: i32) -> Msg {
+fn hidden(at: i64, value: i32) -> RecordedMessage {
     let hidden = HiddenLists { topics: Some(value.to_string().into()), groups: None };
-    Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, Time(at), Source::Metadata)))
+    RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Hidden(ObservedValue::new(
+        hidden,
+        Time(at),
+        Source::Metadata,
+    ))))
 }
 
 fn new() -> RecordingBuffer {
-    RecordingBuffer::new(usize::MAX, ScreenState::default())
+    RecordingBuffer::new(usize::MAX, RecordedState::default())
 }
 
-fn messages(buffer: &RecordingBuffer) -> Vec<(Time, Msg)> {
+fn messages(buffer: &RecordingBuffer) -> Vec<(Time, RecordedMessage)> {
     let mut head = buffer.head();
     std::iter::from_fn(|| head.read(buffer).unwrap()).collect()
 }
@@ -105,13 +132,13 @@ fn messages(buffer: &RecordingBuffer) -> Vec<(Time, Msg)> {
 fn recorded_messages_are_restored() {
     let mut buffer = new();
     let told = [
-        Msg::Tick(Time(999)),
+        RecordedMessage::Tick(Time(999)),
         cluster(1000, false),
         topics(1001, vec![topic("a", 1, 1), topic("b", 1, 1)]),
         ends(1002, 5),
         topics(1003, vec![topic("a", 2, 2), topic("c", 1, 1)]),
         event(1004, 7),
-        Msg::Paste("isr<rf".to_owned()),
+        RecordedMessage::Paste("isr<rf".to_owned()),
         topics(1005, vec![topic("a", 2, 2), topic("c", 1, 1)]),
     ];
     for (at, msg) in (1000..).map(Time).zip(&told) {
@@ -125,22 +152,23 @@ fn recorded_messages_are_restored() {
 
 #[test]
 fn diagnosis_is_restored_from_a_later_base() {
-    let mut screen_state = ScreenState::default();
-    screen_state.fold(hidden(1, 7));
-    let mut buffer = RecordingBuffer::new(usize::MAX, screen_state);
-    buffer.record(Time(5), &Msg::Tick(Time(5)));
+    let mut state = RecordedState::default();
+    state.fold(hidden(1, 7));
+    let mut buffer = RecordingBuffer::new(usize::MAX, state);
+    buffer.record(Time(5), &RecordedMessage::Tick(Time(5)));
     let shown = buffer.state_at(PlaybackPosition::at(Time(5))).unwrap();
     assert_eq!(shown.cluster_state.diagnosis.hidden.topics.as_deref(), Some("7"));
 }
 
 #[test]
-fn unknown_key_does_not_shift_the_times_of_later_messages() {
+fn unrecorded_update_does_not_shift_the_times_of_later_messages() {
     let mut buffer = new();
-    buffer.record(Time(1000), &Msg::Tick(Time(1000)));
-    buffer.record(Time(1500), &Msg::Key(Key { code: KeyCode::F(5), ctrl: false, alt: false }));
-    buffer.record(Time(2000), &Msg::Tick(Time(2000)));
+    buffer.record(Time(1000), &RecordedMessage::Tick(Time(1000)));
+    let readers = UnrecordedObservation::Readers(Readers::default());
+    buffer.record(Time(1500), &RecordedMessage::Cluster(ClusterUpdate::Unrecorded(Time(1500), readers)));
+    buffer.record(Time(2000), &RecordedMessage::Tick(Time(2000)));
     buffer.close();
-    assert_eq!(messages(&buffer), [1000, 2000].map(|at| (Time(at), Msg::Tick(Time(at)))));
+    assert_eq!(messages(&buffer), [1000, 2000].map(|at| (Time(at), RecordedMessage::Tick(Time(at)))));
 }
 
 #[test]
@@ -162,7 +190,7 @@ fn idle_hour_needs_less_than_a_megabyte() {
     for second in 0..3600_i64 {
         let at = second * 1000;
         let noise = second * 7919 % 1009;
-        buffer.record(Time(at), &Msg::Tick(Time(at)));
+        buffer.record(Time(at), &RecordedMessage::Tick(Time(at)));
         buffer.record(Time(at + 3), &quorum(at + 3));
         buffer.record(Time(at + 5), &topics(at + 5, many.clone()));
         buffer.record(Time(at + 6), &ends(at + 6, 5));
@@ -171,7 +199,10 @@ fn idle_hour_needs_less_than_a_megabyte() {
                 let round_trip = Ok(Duration::from_micros(200 + (noise * i64::from(id)).unsigned_abs()));
                 let pulse = BrokerPulse { id: NodeId(id), applied: Ok(Offset(at / 500)), round_trip };
                 let seen = ObservedValue::new(vec![pulse], Time(at + 7), Source::ApiVersions);
-                buffer.record(Time(at + 7), &Msg::Observed(Observation::Pulses(seen)));
+                buffer.record(
+                    Time(at + 7),
+                    &RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Pulses(seen))),
+                );
             }
         }
         if second % 5 == 0 {
@@ -179,7 +210,7 @@ fn idle_hour_needs_less_than_a_megabyte() {
         }
         let bytes = 4000 + noise.unsigned_abs();
         let traffic = TrafficSummary { requests: 5, bytes, budget: 1_000_000, ..TrafficSummary::default() };
-        buffer.record(Time(at + 9), &Msg::Traffic(traffic));
+        buffer.record(Time(at + 9), &RecordedMessage::Cluster(ClusterUpdate::Traffic(traffic)));
     }
     buffer.close();
     assert!(buffer.len() < 1_000_000, "{} bytes", buffer.len());
@@ -187,7 +218,7 @@ fn idle_hour_needs_less_than_a_megabyte() {
 
 #[test]
 fn full_buffer_drops_its_beginning() {
-    let mut buffer = RecordingBuffer::new(300_000, ScreenState::default());
+    let mut buffer = RecordingBuffer::new(300_000, RecordedState::default());
     for index in 0..40_000_i64 {
         buffer.record(Time(index * 1000), &ends(index * 1000, index * 7919 % 104_729));
     }
@@ -240,7 +271,7 @@ proptest! {
         moment in 0.0f64..1.0,
     ) {
         let mut buffer = new();
-        let mut all: Vec<(Time, Msg)> = Vec::new();
+        let mut all: Vec<(Time, RecordedMessage)> = Vec::new();
         let (mut at, mut shape) = (0, std::collections::BTreeMap::from([("a", 1), ("b", 1)]));
         for (index, (kind, value, pause)) in (0..).zip(steps) {
             at += pause;
@@ -261,14 +292,14 @@ proptest! {
         #[expect(clippy::cast_possible_truncation, clippy::cast_precision_loss, reason = "any moment is suitable")]
         let moment = Time((at as f64 * moment) as i64);
         let shown = buffer.state_at(PlaybackPosition::at(moment)).unwrap();
-        let mut screen_state = ScreenState::default();
+        let mut state = RecordedState::default();
         // Moments before the first message show its base.
         let first = all[0].0;
         for (_, msg) in all.into_iter().filter(|(time, _)| *time <= moment) {
-            screen_state.fold(msg);
+            state.fold(msg);
         }
-        screen_state.cluster_state.now = moment;
-        screen_state.cluster_state.settle();
-        prop_assert!(*shown.cluster_state == screen_state.cluster_state || moment < first && shown.cluster_state.cluster.is_none());
+        state.cluster_state.now = moment;
+        state.cluster_state.settle();
+        prop_assert!(*shown.cluster_state == state.cluster_state || moment < first && shown.cluster_state.cluster.is_none());
     }
 }

@@ -8,13 +8,12 @@ use kr_client::admin::{TopicPartition, TotalLag};
 use kr_client::health::{Since, is_rebalancing};
 use ratatui::text::Span;
 
-use crate::model::cluster_state::GroupTrack;
-use crate::model::{clock, groups};
+use super::lasting;
+use crate::model::clock;
+use crate::model::cluster_state::{GroupTrack, lag};
 use crate::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use crate::theme::{Theme, Tone};
 use crate::view::widgets::{DataTable, Heading};
-
-use super::lasting;
 
 kr_text::named_enum! {
     /// Tables in the order of the page.
@@ -121,7 +120,7 @@ impl<'a> GroupTables<'a> {
         };
         let offset = offset_of(self.track, &partition.topic_partition);
         let behind = match partition.unread_since {
-            Some(since) if groups::time_lag(since, as_of).is_some() => theme.plain(lasting(since, as_of)),
+            Some(since) if lag::time_lag(since, as_of).is_some() => theme.plain(lasting(since, as_of)),
             _ => theme.dim("-"),
         };
         let no_offset = if self.track.latest.value.offsets.is_ok() { "none" } else { "?" };

@@ -10,9 +10,9 @@ use kr_records::search::{ConfiguredRegistry, Search, SearchRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
-use super::{REQUEST_WAIT, convert};
 use crate::model::records::{SearchState, SearchUpdate};
 use crate::msg::Msg;
+use crate::poller::{REQUEST_WAIT, convert};
 
 /// Minimum time between two reports.
 const REPORT_GAP: Duration = Duration::from_millis(100);
