@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use clap::FromArgMatches;
 use kr_client::Options;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
+use kr_monitor::lab::Fault;
+use kr_monitor::lab::Node;
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::act::{Command, CommandInput, CommandResult};
-use kr_tui::model::lab::Fault;
-use kr_tui::model::lab::Node;
 use kr_wire::ids::NodeId;
 
 use crate::args::GlobalArgs;

@@ -11,13 +11,14 @@
 
 use std::sync::Arc;
 
+use kr_monitor::poller::{DataRequest, PollerCommand};
+use kr_monitor::recording::input::{Key, KeyCode};
+
 use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog};
 use crate::act::form::{Form, FormKind};
 use crate::act::{ChangeRequest, CommandResult, RiskLevel, menu};
 use crate::model::{Model, Overlay};
 use crate::msg::{Cmd, RunningCommand, TaskCommand};
-use crate::poller::{DataRequest, PollerCommand};
-use crate::recording::input::{Key, KeyCode};
 use crate::text_input::edit;
 
 /// Opens the menu of actions.

@@ -1,12 +1,12 @@
 //! The `kr` command that prints the content of the current page. It is shown in the `$` line, so that users can copy it
 //! into a script or use it with a screen reader.
 
+use kr_monitor::event::scope::Scope;
+use kr_monitor::state::health::Health;
 use kr_records::search::{PAGE_RECORDS, SearchStart};
 use kr_text::shell::{self, operand};
 use kr_wire::fetch::IsolationLevel;
 
-use crate::model::health::Health;
-use crate::model::scope::Scope;
 use crate::model::table::{Entity, TransactionKey};
 use crate::model::{Model, Page, Screen, groups};
 use crate::theme::Tone;

@@ -15,19 +15,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Options;
+use kr_monitor::clock::system_time;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::lab::Node;
+use kr_monitor::poller::{self, PollOptions, PollerCommand};
+use kr_monitor::probe;
 use kr_records::search::ConfiguredRegistry;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::act::{ChangeRequest, Command, CommandResult};
-use crate::clock::system_time;
-use crate::cluster_update::ClusterUpdate;
 use crate::inbox::Outbox;
-use crate::model::lab::Node;
 use crate::msg::{Msg, RunningCommand, TaskCommand};
-use crate::poller::{self, PollOptions, PollerCommand};
-use crate::{probe, record_search};
+use crate::record_search;
 
 /// Interval between checks of the nodes while the Lab is open.
 const NODES_EVERY: Duration = Duration::from_millis(500);

@@ -2,11 +2,12 @@
 //! generated from it, and keys are looked up in it.
 
 pub use crate::key_names::parse_key;
-use crate::model::lab::Fault;
-use crate::model::scope::Scope;
+use kr_monitor::event::scope::Scope;
+use kr_monitor::lab::Fault;
+use kr_monitor::recording::input::Key;
+
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
-use crate::recording::input::Key;
 
 /// Action of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -579,7 +580,7 @@ pub fn of_key(model: &Model, key: Key) -> Option<&'static Command> {
 }
 
 /// Scope that limits events to the selected row.
-pub fn scope_of(model: &Model) -> Option<crate::model::scope::Scope> {
+pub fn scope_of(model: &Model) -> Option<kr_monitor::event::scope::Scope> {
     match model.subject()? {
         Entity::Broker(id) | Entity::Voter(id) => Some(Scope::Broker(*id)),
         Entity::Topic(name) => Some(Scope::Topic(name.clone())),

@@ -3,11 +3,12 @@
 //! The old cluster stays on the screen until the new one has answered. The new one then gets a new model, so that no
 //! state carries over.
 
-use crate::model::cluster_state::ClusterState;
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_monitor::state::ClusterState;
+
 use crate::model::contexts::{ContextPicker, ContextSummary};
 use crate::model::{Model, Overlay, Settings};
 use crate::msg::Cmd;
-use crate::recording::input::{Key, KeyCode};
 use crate::{stray_text, text_input};
 
 /// Opens the list of contexts. With a name, it also connects to that context.

@@ -1,11 +1,11 @@
 //! Queues from the threads of one session to the core. The poller and the recorder do not know the messages of the
 //! screen, so each has a queue of its own type.
 
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::recording::playback::RecorderUpdate;
 use tokio::sync::mpsc;
 
-use crate::cluster_update::ClusterUpdate;
 use crate::msg::Msg;
-use crate::recording::playback::RecorderUpdate;
 
 /// Capacity of a queue of messages to the core. Senders wait while it is full.
 pub(crate) const MESSAGES: usize = 1_024;

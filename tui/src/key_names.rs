@@ -1,6 +1,6 @@
 //! Names of keys, as the table of commands, the help and `--press` write them: `x`, `enter`, `ctrl-d`.
 
-use crate::recording::input::{Key, KeyCode};
+use kr_monitor::recording::input::{Key, KeyCode};
 
 /// Keys that are not written as their character.
 const NAMES: [(&str, KeyCode); 15] = [

@@ -8,18 +8,18 @@
 //!
 //! The core never waits: the result of a request arrives later as messages.
 
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::recording::RecordedMessage;
+use kr_monitor::recording::input::{Key, Mouse};
+use kr_monitor::recording::playback::{PlaybackRequest, RecorderUpdate};
+use kr_monitor::snapshot::Time;
 use kr_records::search::SearchRequest;
 
 use crate::act::{ChangeRequest, Command, CommandResult};
-use crate::cluster_update::ClusterUpdate;
 use crate::export::format::ExportFormat;
 use crate::model::contexts::ContextSummary;
 use crate::model::records::SearchUpdate;
-use crate::poller::PollerCommand;
-use crate::recording::RecordedMessage;
-use crate::recording::input::{Key, Mouse};
-use crate::recording::playback::{PlaybackRequest, RecorderUpdate};
-use crate::snapshot::Time;
 
 /// Maximum number of characters copied to the clipboard. Many terminals ignore longer texts.
 pub const COPY_MAX: usize = 70_000;

@@ -4,16 +4,16 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::event::scope::Scope;
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_monitor::recording::playback::PlaybackRequest;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::{COMMANDS, Command, CommandAction};
 use crate::export::format::ExportFormat;
-use crate::model::scope::Scope;
 use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::msg::Cmd;
-use crate::recording::input::{Key, KeyCode};
-use crate::recording::playback::PlaybackRequest;
 use crate::{change_dialog, context_switch, record_browser, stray_text, text_input, update};
 
 /// Handles a key while an overlay is open.

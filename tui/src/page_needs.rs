@@ -1,7 +1,8 @@
 //! Data that the pages for topics, transactions and ACLs need from the poller.
 
+use kr_monitor::poller::displayed::DisplayedContent;
+
 use crate::act::form::FormKind;
-use crate::displayed::DisplayedContent;
 use crate::layout::Areas;
 use crate::model::table::{Entity, TransactionKey};
 use crate::model::{Model, Overlay, Page, Screen, topics};

@@ -9,6 +9,8 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
+use kr_monitor::format;
+use kr_monitor::recording::input::{Key, KeyCode, Mouse};
 use kr_records::display::{Content, FoundRecord};
 use kr_records::filter::Query;
 use kr_records::json::{self, JsonStyle};
@@ -21,10 +23,9 @@ use crate::layout::PANE_MARGIN;
 use crate::model::record_detail::RecordDetail;
 use crate::model::records::{RecordBrowser, RecordField, SearchState, SearchUpdate};
 use crate::model::table::{Entity, RecordSource};
-use crate::model::{Model, Overlay, Page, clock};
+use crate::model::{Model, Overlay, Page};
 use crate::msg::{COPY_MAX, Cmd, Msg, TaskCommand};
 use crate::record_layout::RecordPanes;
-use crate::recording::input::{Key, KeyCode, Mouse};
 use crate::text_input;
 
 /// Starts or cancels the search according to the page, and prepares the visible rows and the selected record.
@@ -228,7 +229,7 @@ fn copy(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
         (_, value) => ("the value", value.to_text()),
     };
     let Some(text) = text else { return model.notify("the value is null: J copies the whole record") };
-    let size = clock::bytes(text.len() as u64);
+    let size = format::bytes(text.len() as u64);
     if text.chars().count() > COPY_MAX {
         return model.notify(format!("not copied: {size} is too much for a terminal; use the $ command"));
     }

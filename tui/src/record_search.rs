@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::{Client, Error, Options};
+use kr_monitor::poller::{REQUEST_WAIT, convert};
 use kr_records::search::{ConfiguredRegistry, Search, SearchRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
 use crate::model::records::{SearchState, SearchUpdate};
 use crate::msg::Msg;
-use crate::poller::{REQUEST_WAIT, convert};
 
 /// Minimum time between two reports.
 const REPORT_GAP: Duration = Duration::from_millis(100);

@@ -6,18 +6,18 @@
 use std::io;
 use std::sync::Arc;
 
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::recording::playback::PlaybackPosition;
+use kr_monitor::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore};
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
 use tokio::sync::mpsc;
 
 use crate::command_runner::{self, CommandRunner};
 use crate::inbox::{self, Inbox};
-use crate::model::cluster_state::ClusterState;
 use crate::model::contexts::ContextSummary;
 use crate::model::{Model, Settings};
 use crate::msg::TaskCommand;
-use crate::poller::PollerCommand;
-use crate::recording::playback::PlaybackPosition;
-use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore};
-use crate::snapshot::Time;
 
 /// Means to observe and change a cluster.
 #[derive(Clone)]

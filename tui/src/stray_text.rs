@@ -3,11 +3,12 @@
 //! This happens after `/` on a page without a filter, after a form was refused, and after a dialog has closed while the
 //! user was typing. The text is then ignored, with a notice. Keys and pasted text without a function get a notice too.
 
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_monitor::snapshot::Time;
+
 use crate::commands::{COMMANDS, Command, CommandRisk};
 use crate::key_names::key_name;
 use crate::model::{Model, Overlay, StrayText};
-use crate::recording::input::{Key, KeyCode};
-use crate::snapshot::Time;
 
 /// Pause in milliseconds after which keys are commands again. The clock advances only once per second.
 const PAUSE_MS: i64 = 1_500;

@@ -23,6 +23,7 @@ use crossterm::terminal::{
     LeaveAlternateScreen, SetTitle, disable_raw_mode, enable_raw_mode,
 };
 use crossterm::{execute, queue};
+use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use ratatui::backend::CrosstermBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -30,7 +31,6 @@ use ratatui::{Terminal, TerminalOptions, Viewport};
 
 use crate::model::Model;
 use crate::msg::{COPY_MAX, Msg};
-use crate::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use crate::view;
 
 /// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.

@@ -1,6 +1,6 @@
 //! Editing of a line of text.
 
-use crate::recording::input::{Key, KeyCode};
+use kr_monitor::recording::input::{Key, KeyCode};
 
 /// Maximum number of characters in an input.
 pub const INPUT_MAX: usize = 500;

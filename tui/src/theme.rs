@@ -5,11 +5,11 @@
 
 mod symbols;
 
+use kr_monitor::alarms::Severity;
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
 
 use crate::escape::escaped;
-use crate::model::alarms::Severity;
 
 pub use symbols::Symbols;
 

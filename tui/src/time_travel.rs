@@ -3,13 +3,15 @@
 
 use std::sync::Arc;
 
+use kr_monitor::format;
+use kr_monitor::recording::playback::{PlaybackPosition, PlaybackRequest, PlaybackState};
+use kr_monitor::snapshot::{Source, Time};
+use kr_monitor::state::ClusterState;
+
 use crate::layout;
-use crate::model::cluster_state::ClusterState;
+use crate::model::Model;
 use crate::model::playback::Scale;
-use crate::model::{Model, clock};
 use crate::msg::Cmd;
-use crate::recording::playback::{PlaybackPosition, PlaybackRequest, PlaybackState};
-use crate::snapshot::{Source, Time};
 
 /// Pauses or resumes updates of the screen, or the playback of a recording.
 pub fn toggle(model: &mut Model) -> Vec<Cmd> {
@@ -183,7 +185,7 @@ fn notify_of_missing_data(model: &mut Model, cluster: &ClusterState, wanted: Pla
     if wanted.event.is_none() && cluster.now > wanted.at {
         model.show_notice(format!("nothing is recorded before {clock}"));
     } else if let Some(seen) = cluster.topics_as_of.filter(|_| !is_exact(cluster)) {
-        let age = clock::span(cluster.now.since(seen));
+        let age = format::span(cluster.now.since(seen));
         model.show_notice(format!("{clock}: the last poll was {age} earlier"));
     }
 }

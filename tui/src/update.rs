@@ -5,26 +5,26 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::Change;
+use kr_monitor::lab::Fault;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::{DataRequest, PollerCommand};
+use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use kr_monitor::recording::playback::RecorderUpdate;
+use kr_monitor::snapshot::{Observation, Time};
+use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 
 use crate::act::form::FormKind;
 use crate::act::{ChangeRequest, RiskLevel, menu};
-use crate::cluster_update::ClusterUpdate;
 use crate::commands::{self, Command, CommandAction};
-use crate::displayed::DisplayedContent;
-use crate::event::Change;
 use crate::layout::{self, Areas};
-use crate::model::cluster_state::ClusterState;
 use crate::model::filter::Filter;
-use crate::model::lab::Fault;
 use crate::model::table::{Column, Entity};
 use crate::model::{Model, Overlay, Page, Screen, events};
 use crate::msg::{Cmd, Msg, TaskCommand};
-use crate::poller::{DataRequest, PollerCommand};
 use crate::record_layout::RecordPanes;
-use crate::recording::input::{Key, KeyCode, Mouse, MouseAction};
-use crate::recording::playback::RecorderUpdate;
-use crate::snapshot::{Observation, Time};
 use crate::{
     change_dialog, cli_equivalent, context_switch, overlay, page_needs, record_browser, stray_text,
     time_travel,
@@ -165,7 +165,7 @@ fn changes_rows(model: &Model, observation: &Observation) -> bool {
 }
 
 /// Returns the brokers that were fenced. Connection attempts show whether they still run.
-fn suspects(events: &[crate::event::Event]) -> BTreeSet<NodeId> {
+fn suspects(events: &[kr_monitor::event::Event]) -> BTreeSet<NodeId> {
     events
         .iter()
         .filter_map(|event| match &event.change {
@@ -176,9 +176,9 @@ fn suspects(events: &[crate::event::Event]) -> BTreeSet<NodeId> {
 }
 
 /// Returns the partition of the page if it has a new leader, because its epochs must then be requested again.
-fn elected(model: &Model, events: &[crate::event::Event]) -> Option<TopicPartition> {
+fn elected(model: &Model, events: &[kr_monitor::event::Event]) -> Option<TopicPartition> {
     let Page::Detail(Entity::Partition(open)) = model.page() else { return None };
-    let is_of_it = |event: &crate::event::Event| match &event.change {
+    let is_of_it = |event: &kr_monitor::event::Event| match &event.change {
         Change::Leader { topic_partition, .. } => topic_partition == open,
         _ => false,
     };
@@ -531,7 +531,7 @@ fn copy_name(model: &mut Model) -> Vec<Cmd> {
         Some(Entity::Transaction(key)) => key.to_string(),
         Some(Entity::Acl(acl)) => acl.to_string(),
         Some(Entity::Event(number)) => match model.cluster_state().event(*number) {
-            Some(event) => crate::line::describe_change(&event.change),
+            Some(event) => kr_monitor::format::line::describe_change(&event.change),
             None => return Vec::new(),
         },
         None => return Vec::new(),

@@ -7,10 +7,12 @@ use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{Finding, MinIsr};
 use kr_client::options::Address;
-use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::model::health::Health;
-use kr_tui::snapshot::{self, Observation, ObservedValue, Source, Time, TopicColumns, TopicConfig, Topics};
-use kr_tui::why;
+use kr_monitor::snapshot::{
+    self, Observation, ObservedValue, Source, Time, TopicColumns, TopicConfig, Topics,
+};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::health::Health;
+use kr_monitor::why;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::doctor::checks;

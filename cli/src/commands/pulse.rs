@@ -3,23 +3,24 @@
 
 mod metrics;
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::health::{FaultTolerance, StuckRebalance};
-use kr_tui::displayed::DisplayedContent;
-use kr_tui::model::alarms::alarms;
-use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::model::cluster_state::quorum::{is_current, lag, metadata_lag};
-use kr_tui::model::health::Health;
-use kr_tui::poller::PollerCommand;
-use kr_tui::poller::{self, PollOptions, diagnosis};
-use kr_tui::requests::Purpose;
-use kr_tui::snapshot::{Observation, ObservedValue, Search, Source, Time, UnknownReason};
-use kr_tui::{line, why};
+use kr_monitor::alarms::alarms;
+use kr_monitor::format::line;
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::{self, PollOptions, diagnosis};
+use kr_monitor::requests::Purpose;
+use kr_monitor::snapshot::{Observation, ObservedValue, Search, Source, Time, UnknownReason};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::health::Health;
+use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
+use kr_monitor::why;
 use kr_wire::ids::{NodeId, PartitionId};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -298,7 +299,7 @@ fn findings(cluster: &ClusterState) -> Vec<PulseFinding> {
 
 fn voters(cluster: &ClusterState) -> Vec<Voter> {
     let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
-    let voter = |voter: &kr_tui::snapshot::QuorumReplica| Voter {
+    let voter = |voter: &kr_monitor::snapshot::QuorumReplica| Voter {
         id: voter.id.0,
         leader: quorum.leader == Some(voter.id),
         lag: lag(quorum, voter),

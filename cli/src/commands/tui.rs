@@ -9,9 +9,9 @@ mod replay;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use kr_monitor::format::Zone;
+use kr_monitor::recording::RecordingStore;
 use kr_tui::app::{self, AppOptions, ScreenSource};
-use kr_tui::model::clock::Zone;
-use kr_tui::recording::RecordingStore;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 
 use crate::commands::prelude::*;

@@ -4,20 +4,20 @@
 //! It follows the metadata log if that is allowed, and otherwise compares polls. The format of the time shows the
 //! source. If the cluster becomes unreachable, the command continues.
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::TopicPartition;
-use kr_tui::displayed::DisplayedContent;
-use kr_tui::event::{Change, Event, EventKind, EventTime};
-use kr_tui::line::{self, EventLine};
-use kr_tui::model::scope::Scope;
-use kr_tui::poller::PollerCommand;
-use kr_tui::poller::{self, PollOptions};
-use kr_tui::requests::Purpose;
-use kr_tui::snapshot::{Observation, Source, UnknownReason};
+use kr_monitor::event::scope::Scope;
+use kr_monitor::event::{Change, Event, EventKind, EventTime};
+use kr_monitor::format::line::{self, EventLine};
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::{self, PollOptions};
+use kr_monitor::requests::Purpose;
+use kr_monitor::snapshot::{Observation, Source, UnknownReason};
 use kr_wire::ids::{NodeId, PartitionId};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -457,7 +457,7 @@ fn detail(change: &Change) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use kr_tui::snapshot::Time;
+    use kr_monitor::snapshot::Time;
 
     use super::*;
 

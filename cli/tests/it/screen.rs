@@ -16,14 +16,14 @@ use kr::environment::Environment;
 use kr_client::Options;
 use kr_client::admin::TopicPartition;
 use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};
+use kr_monitor::event::{Change, Event};
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
 use kr_tui::commands::parse_key;
-use kr_tui::event::{Change, Event};
 use kr_tui::inbox::{self, Inbox};
-use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::{Cmd, Msg, TaskCommand};
-use kr_tui::poller::PollerCommand;
-use kr_tui::snapshot::Time;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::{command_runner, update, view};
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
@@ -295,7 +295,7 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
     let acknowledged =
         |screen: &Screen| screen.cluster_state().lab.probe.as_ref().map_or(0, |probe| probe.counts.read);
     screen.until("records", |screen| acknowledged(screen) > 50).await;
-    let partition = TopicPartition::new(kr_tui::probe::TOPIC, PartitionId(0));
+    let partition = TopicPartition::new(kr_monitor::probe::TOPIC, PartitionId(0));
     let victim = screen
         .cluster_state()
         .partition(&partition)

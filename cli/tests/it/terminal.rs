@@ -422,7 +422,7 @@ fn recording_contains_neither_records_nor_the_text_of_a_search() {
 /// Returns the messages of each recording as text.
 fn recorded_messages(home: &Path) -> Vec<String> {
     let text = |file: std::io::Result<std::fs::DirEntry>| {
-        let buffer = kr_tui::recording::read(&file.unwrap().path()).unwrap().buffer;
+        let buffer = kr_monitor::recording::read(&file.unwrap().path()).unwrap().buffer;
         let mut head = buffer.head();
         std::iter::from_fn(|| head.read(&buffer).unwrap()).map(|(_, msg)| format!("{msg:?}\n")).collect()
     };

@@ -4,15 +4,15 @@ use std::hint::black_box;
 use std::io::sink;
 use std::time::{Duration, Instant};
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::detector::EventDetector;
+use kr_monitor::poller::convert;
+use kr_monitor::recording::playback::PlaybackPosition;
+use kr_monitor::recording::{RecordedMessage, RecordingBuffer};
+use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time};
 use kr_tui::commands::parse_key;
-use kr_tui::event_detector::EventDetector;
 use kr_tui::model::Model;
 use kr_tui::msg::Msg;
-use kr_tui::poller::convert;
-use kr_tui::recording::playback::PlaybackPosition;
-use kr_tui::recording::{RecordedMessage, RecordingBuffer};
-use kr_tui::snapshot::{Observation, ObservedValue, Source, Time};
 use kr_tui::terminal::FrameWriter;
 use kr_tui::update::{set_filter, update};
 

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format::counted;
+use kr_monitor::format::words::ids;
+use kr_monitor::snapshot::unrecorded::EffectiveConfig;
+use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 
 use super::{ChangeRequest, RiskLevel, TopicDraft};
-use crate::model::clock::counted;
-use crate::model::cluster_state::ClusterState;
-use crate::model::unrecorded::EffectiveConfig;
-use crate::model::words::ids;
 
 /// Change that a form asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

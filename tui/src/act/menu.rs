@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use kr_client::admin::{TopicPartition, is_open_transaction};
+use kr_monitor::lab::Fault;
 use kr_wire::ids::NodeId;
 
 use super::dialog::{ActionEntry, NextDialog};
 use super::form::FormKind;
 use super::{ChangeRequest, RiskLevel};
 use crate::model::Model;
-use crate::model::lab::Fault;
 use crate::model::table::{Entity, TransactionKey};
 use crate::model::transactions::Transaction;
 

@@ -16,11 +16,10 @@ mod warnings;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format::words::{count_more, ids};
+use kr_monitor::lab::Fault;
 use kr_text::shell::{quoted, word};
 use kr_wire::ids::NodeId;
-
-use crate::model::lab::Fault;
-use crate::model::words::{count_more, ids};
 
 kr_text::named_enum! {
     /// Risk of a change.

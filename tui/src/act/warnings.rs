@@ -2,11 +2,10 @@
 //! shows further effects.
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format::counted;
+use kr_monitor::format::words::{count_more, ids};
+use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
-
-use crate::model::clock::counted;
-use crate::model::cluster_state::ClusterState;
-use crate::model::words::{count_more, ids};
 
 use super::ChangeRequest;
 
@@ -102,12 +101,12 @@ fn of_replicas(state: &ClusterState, topic_partition: &TopicPartition, to: &[Nod
 mod tests {
     use std::sync::Arc;
 
+    use kr_monitor::snapshot::{
+        Observation, ObservedValue, Partition, Source, Time, TopicColumns, TopicConfig, Topics,
+    };
     use kr_wire::ids::PartitionId;
 
     use super::*;
-    use crate::snapshot::{
-        Observation, ObservedValue, Partition, Source, Time, TopicColumns, TopicConfig, Topics,
-    };
 
     #[test]
     fn fewer_replicas_cause_a_warning_about_tolerated_failures() {

@@ -1,13 +1,14 @@
 //! Renders a page of a recording without a terminal, for pictures in documents and comparisons in tests.
 
+use kr_monitor::format::Zone;
+use kr_monitor::recording::input::Key;
+use kr_monitor::recording::playback::{PlaybackPosition, PlaybackRequest, RecorderUpdate};
+use kr_monitor::recording::{RecordedState, RecordingBuffer, RecordingError};
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
+
 use crate::model::Model;
-use crate::model::clock::Zone;
-use crate::model::cluster_state::ClusterState;
 use crate::msg::{Cmd, Msg};
-use crate::recording::input::Key;
-use crate::recording::playback::{PlaybackPosition, PlaybackRequest, RecorderUpdate};
-use crate::recording::{RecordedState, RecordingBuffer, RecordingError};
-use crate::snapshot::Time;
 use crate::theme::Theme;
 use crate::update::update;
 

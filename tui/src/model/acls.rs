@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, Permission};
+use kr_monitor::snapshot::unrecorded::known;
+use kr_monitor::state::ClusterState;
 
-use super::cluster_state::ClusterState;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::unrecorded::known;
 use crate::theme::Tone;
 
 /// Table of ACLs.

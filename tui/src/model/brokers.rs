@@ -1,15 +1,15 @@
 //! Table of brokers. A row is the index of the broker in the order of ids. The counts come from its [`BrokerLoad`],
-//! which is updated with the topics ([`super::topic_summary`]).
+//! which is updated with the topics ([`kr_monitor::state::topic_summary`]).
 
 use std::time::Duration;
 
-use crate::model::cluster_state::quorum::metadata_lag;
+use kr_monitor::snapshot::Broker;
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::quorum::metadata_lag;
+use kr_monitor::state::topic_summary::BrokerLoad;
 
-use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::topic_summary::BrokerLoad;
-use crate::snapshot::Broker;
 use crate::theme::Tone;
 
 /// Returns the state of a broker: fenced according to the controller, silent if it does not respond, otherwise up.

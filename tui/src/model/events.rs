@@ -6,17 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kr_monitor::event::scope::Scope;
+use kr_monitor::event::{BrokerChange, Change, Event, EventKind, IsrChange};
+use kr_monitor::format;
+use kr_monitor::format::words::{ids, missing, text_or};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::event_groups::{self, EventGroup};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
-use crate::event::{BrokerChange, Change, Event, EventKind, IsrChange};
-use crate::theme::Tone;
-
-use super::clock;
-use super::cluster_state::ClusterState;
-use super::event_groups::{self, EventGroup};
-use super::scope::Scope;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::words::{ids, missing, text_or};
+use crate::theme::Tone;
 
 /// Number of bits for the event's number in a row. The others contain the number of hidden events.
 const NUMBER_BITS: u32 = 40;
@@ -52,7 +51,7 @@ const COLUMNS: &[Column] = &[
     Column::text("subject", "SUBJECT", 14, |cluster_state, row| {
         match (event_of(cluster_state, row), folded(row)) {
             (Some(event), 0) => Field::Text(subject(&event.change).into()),
-            (Some(_), more) => Field::Text(format!("{} partitions", clock::count(more as i64 + 1)).into()),
+            (Some(_), more) => Field::Text(format!("{} partitions", format::count(more as i64 + 1)).into()),
             (None, _) => Field::Missing("-"),
         }
     })
@@ -145,10 +144,10 @@ fn common_properties(cluster_state: &ClusterState, kind: EventKind, number: u64)
             let moved = event_group.count - event_group.offline - event_group.kept;
             // Problems come first, because the end of the line may be cut off.
             let parts = [
-                (event_group.offline, format!("{} offline !!!", clock::count(event_group.offline.into()))),
-                (event_group.unclean, format!("{} unclean !", clock::count(event_group.unclean.into()))),
-                (moved, format!("{} moved{from}", clock::counted(moved.into(), "leader"))),
-                (event_group.kept, format!("{} stayed", clock::counted(event_group.kept.into(), "leader"))),
+                (event_group.offline, format!("{} offline !!!", format::count(event_group.offline.into()))),
+                (event_group.unclean, format!("{} unclean !", format::count(event_group.unclean.into()))),
+                (moved, format!("{} moved{from}", format::counted(moved.into(), "leader"))),
+                (event_group.kept, format!("{} stayed", format::counted(event_group.kept.into(), "leader"))),
             ];
             let parts = parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text);
             parts.collect::<Vec<_>>().join(", ")
@@ -213,12 +212,13 @@ pub fn describe_event(change: &Change) -> String {
                 text_or(*from_epoch, "?"),
                 text_or(*to_epoch, "?")
             );
-            without
-                .map_or(text.clone(), |span| format!("{text}, no controller for up to {}", clock::span(span)))
+            without.map_or(text.clone(), |span| {
+                format!("{text}, no controller for up to {}", format::span(span))
+            })
         }
         Change::Voters { from, to } => format!("voters {} -> {}", ids(from), ids(to)),
         Change::TopicCreated { partitions, .. } => {
-            format!("created with {}", clock::counted(i64::from(*partitions), "partition"))
+            format!("created with {}", format::counted(i64::from(*partitions), "partition"))
         }
         Change::TopicDeleted { .. } => "deleted".to_owned(),
         Change::PartitionsAdded { from, to, .. } => format!("partitions {from} -> {to}"),
@@ -298,11 +298,11 @@ pub fn newest(event_groups: &VecDeque<EventGroup>, count: usize) -> Vec<RowId> {
 #[cfg(test)]
 mod tests {
     use kr_client::admin::TopicPartition;
+    use kr_monitor::event::EventTime;
+    use kr_monitor::snapshot::{Source, Time};
     use kr_wire::ids::PartitionId;
 
     use super::*;
-    use crate::event::EventTime;
-    use crate::snapshot::{Source, Time};
 
     #[test]
     fn offline_partitions_come_before_moved_leaders() {

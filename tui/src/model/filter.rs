@@ -14,7 +14,8 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use super::cluster_state::ClusterState;
+use kr_monitor::state::ClusterState;
+
 use super::measure::Measure;
 use super::table::{Column, Field, Numbers, RowId};
 

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use kr_client::admin::TotalLag;
 use kr_client::health::GroupVerdict;
+use kr_monitor::snapshot::Group;
+use kr_monitor::state::lag::{CatchUp, Trend, catch_up, time_lag, trend};
+use kr_monitor::state::{ClusterState, GroupTrack};
 
-use super::cluster_state::{ClusterState, GroupTrack};
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use crate::model::cluster_state::lag::{CatchUp, Trend, catch_up, time_lag, trend};
-use crate::snapshot::Group;
 use crate::theme::Tone;
 
 /// Table of groups.

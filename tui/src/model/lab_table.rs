@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use super::cluster_state::ClusterState;
+use kr_monitor::event::Change;
+use kr_monitor::lab::{Fault, Node};
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
+
 use super::events::{self, EVENTS};
-use super::lab::Node;
 use super::table::{Column, Entity, Field, RowId, Table};
-use crate::event::Change;
-use crate::model::lab::Fault;
-use crate::snapshot::Time;
 use crate::theme::Tone;
 
 /// Number of events that are searched for effects of a fault.
@@ -131,7 +131,7 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
     }
     let pauses = cluster_state.lab.probe.iter().flat_map(|probe| &probe.write_pauses);
     for pause in pauses.filter(|pause| pause.since.0 + pause.span.as_millis() as i64 > began.0) {
-        let span = super::clock::span(pause.span);
+        let span = kr_monitor::format::span(pause.span);
         let text = match pause.is_open {
             true => format!("no write has been acknowledged for {span}"),
             false => format!("no write was acknowledged for {span}"),

@@ -8,8 +8,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::clock;
-use super::cluster_state::ClusterState;
+use kr_monitor::format;
+use kr_monitor::state::ClusterState;
+
 use super::filter::Filter;
 use super::table::{Column, Entity, Field, RowId, Table};
 
@@ -110,7 +111,7 @@ impl List {
     /// Describes the rows outside a screen of this height, as in `12 above, 340 below`. Empty if all are visible.
     pub fn out_of_sight(&self, height: usize) -> String {
         let (above, below) = (self.top, self.rows.len().saturating_sub(self.top + height));
-        let count = |count: usize| clock::count(count as i64);
+        let count = |count: usize| format::count(count as i64);
         match (above, below) {
             (0, 0) => String::new(),
             (0, below) => format!("{} below", count(below)),

@@ -1,61 +1,44 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
 pub mod acls;
-pub mod age;
-pub mod alarms;
 pub mod brokers;
-pub mod clock;
-pub mod cluster_state;
 pub mod contexts;
-pub mod diagnosis;
-pub mod event_groups;
-pub mod event_index;
 pub mod events;
 pub mod filter;
 pub mod groups;
-pub mod health;
-pub mod lab;
 pub mod lab_table;
 pub mod list;
 pub mod measure;
 pub mod overview;
-pub mod partition_columns;
 pub mod partitions;
 pub mod playback;
 pub mod quorum;
 pub mod record_detail;
 pub mod records;
-pub mod samples;
-pub mod scope;
-pub mod shared;
 pub mod table;
-pub mod throughput;
-pub mod topic_summary;
 pub mod topics;
 pub mod transactions;
-pub mod unrecorded;
-pub mod words;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::event::Change;
+use kr_monitor::event::scope::Scope;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::recording::{RecordedSettings, RecordedState};
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 
 use crate::act::dialog::{ActionEntry, Dialog};
 use crate::act::form::Form;
-use crate::displayed::DisplayedContent;
-use crate::event::Change;
 use crate::msg::Cmd;
-use crate::recording::{RecordedSettings, RecordedState};
-use crate::snapshot::Time;
 use crate::theme::Theme;
-use cluster_state::ClusterState;
 use contexts::{ContextColor, ContextPicker};
 use list::List;
 use playback::Playback;
 use records::{RecordBrowser, RecordField};
-use scope::Scope;
 use table::{Entity, RecordSource, RowId, Table, TransactionKey};
 
 kr_text::named_enum! {

@@ -1,8 +1,7 @@
 //! Facts for the overview that both its layout and its drawing need.
 
-use crate::snapshot::Broker;
-
-use super::cluster_state::ClusterState;
+use kr_monitor::snapshot::Broker;
+use kr_monitor::state::ClusterState;
 
 /// Returns the reason why there may be unhealthy partitions although none is known.
 pub fn doubt(cluster: &ClusterState) -> Option<&'static str> {

@@ -1,18 +1,16 @@
 //! Table of partitions. A row consists of the index of the topic and the number of the partition.
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::snapshot::{Partition, scan_counter};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::health::Health;
+use kr_monitor::state::partition_columns::Facts;
+use kr_monitor::state::topic_summary::TopicEntry;
 use kr_wire::ids::PartitionId;
 
-use crate::scan_counter;
-use crate::snapshot::Partition;
-use crate::theme::Tone;
-
-use super::cluster_state::ClusterState;
-use super::health::Health;
 use super::measure::Measure;
-use super::partition_columns::Facts;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::topic_summary::TopicEntry;
+use crate::theme::Tone;
 
 /// Table of partitions.
 pub static PARTITIONS: Table = Table {
@@ -246,11 +244,11 @@ fn state_tone(cluster_state: &ClusterState, row: RowId) -> Tone {
 mod tests {
     use std::sync::Arc;
 
+    use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time, TopicColumns, Topics};
     use kr_wire::ids::{LeaderEpoch, NodeId};
 
     use super::super::filter::Filter;
     use super::*;
-    use crate::snapshot::{Observation, ObservedValue, Source, Time, TopicColumns, Topics};
 
     /// Creates two topics. Some partitions have no leader, no known epoch, or an empty ISR.
     fn cluster_state() -> ClusterState {

@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kr_monitor::recording::playback::{PlaybackPosition, RecordingStatus};
+use kr_monitor::snapshot::Time;
+
 use super::Model;
-use crate::recording::playback::{PlaybackPosition, RecordingStatus};
-use crate::snapshot::Time;
 
 /// Time spans of the timeline, in seconds.
 const SPANS: [u64; 7] = [600, 1_800, 3_600, 21_600, 86_400, 604_800, 2_592_000];

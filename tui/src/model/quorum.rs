@@ -1,12 +1,12 @@
 //! Table of the quorum's replicas. A row is the index of the replica: voters come first, then observers.
 
 use kr_client::health::ReplicaState;
+use kr_monitor::snapshot::{QuorumReplica, Time};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::quorum::{lag, leader_now, progress};
 
-use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use crate::model::cluster_state::quorum::{lag, leader_now, progress};
-use crate::snapshot::{QuorumReplica, Time};
 use crate::theme::Tone;
 
 /// Table of the quorum.

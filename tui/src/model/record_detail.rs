@@ -4,14 +4,13 @@
 
 use std::sync::Arc;
 
+use kr_monitor::format::{self, Zone};
+use kr_monitor::snapshot::Time;
 use kr_records::display::{Content, FORMATTED_BYTES, FoundRecord, TokenKind, TokenLine};
 use kr_records::schemas::{Decoded, Outcome};
 use kr_text::escape::escape;
 use kr_wire::batch::TimestampType;
 use unicode_width::UnicodeWidthChar;
-
-use super::clock::{self, Zone};
-use crate::snapshot::Time;
 
 /// Maximum number of headers that are listed.
 const HEADERS_MAX: usize = 1_000;
@@ -77,7 +76,7 @@ impl RecordDetail {
             _ => formatted.format.to_owned(),
         };
         self.lines.push(DetailLine::Heading(match bytes {
-            Some(bytes) => format!("{name}: {format}, {}", clock::bytes(bytes.len() as u64)),
+            Some(bytes) => format!("{name}: {format}, {}", format::bytes(bytes.len() as u64)),
             None if name == "Value" => "Value: null (tombstone)".to_owned(),
             None => format!("{name}: null"),
         }));
@@ -86,7 +85,7 @@ impl RecordDetail {
         }
         formatted.lines.into_iter().for_each(|line| self.push(line));
         if formatted.is_cut {
-            let shown = clock::bytes(FORMATTED_BYTES as u64);
+            let shown = format::bytes(FORMATTED_BYTES as u64);
             self.lines.push(DetailLine::Omitted(format!("only the first {shown} are shown")));
         }
     }

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use kr_client::StartAt;
+use kr_monitor::snapshot::Time;
 use kr_records::display::FoundRecord;
 use kr_records::search::{SearchProgress, SearchRequest, SearchStart};
 
 use super::record_detail::RecordDetail;
-use crate::snapshot::Time;
 
 /// Input of the records page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@
 //! A [`RowId`] is a number whose meaning depends on the table. The object of a row is an [`Entity`], which stays the
 //! same when rows move.
 
-use crate::theme::Tone;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,10 +11,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{Acl, TopicPartition};
+use kr_monitor::state::ClusterState;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 
-use super::cluster_state::ClusterState;
 use super::measure::Measure;
+use crate::theme::Tone;
 
 /// Row of a table; valid only for one snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,14 +3,15 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use super::age::OFFSETS_CURRENT;
-use super::cluster_state::ClusterState;
-use super::health::Health;
+use kr_monitor::snapshot::throughput::{Throughput, WriteUnit};
+use kr_monitor::snapshot::{Known, UnknownReason};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::age::OFFSETS_CURRENT;
+use kr_monitor::state::health::Health;
+use kr_monitor::state::topic_summary::{TopicEntry, TopicSummary};
+
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::throughput::{Throughput, WriteUnit};
-use super::topic_summary::{TopicEntry, TopicSummary};
-use crate::snapshot::{Known, UnknownReason};
 use crate::theme::Tone;
 
 /// Table of topics.

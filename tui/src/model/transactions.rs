@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use kr_client::admin::{TransactionDescription, TransactionListing, is_open_transaction};
 use kr_client::health::BlockingTransaction;
+use kr_monitor::snapshot::Time;
+use kr_monitor::snapshot::unrecorded::known;
+use kr_monitor::state::ClusterState;
 
-use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table, TransactionKey};
-use super::unrecorded::known;
-use crate::snapshot::Time;
 use crate::theme::Tone;
 
 /// Duration from which an open transaction stands out: the default of `transaction.timeout.ms`.

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, PatternType, Permission, ResourceType};
+use kr_monitor::format;
+use kr_monitor::format::words::count_more;
+use kr_monitor::snapshot::unrecorded::known;
 use ratatui::text::Line;
-
-use crate::model::unrecorded::known;
-use crate::model::words::count_more;
-use crate::model::{Model, acls, clock};
-use crate::theme::Tone;
 
 use super::text::{labelled, section, wrap};
 use super::unrecorded::why_unknown;
 use super::widgets::{DataTable, Heading};
+use crate::model::{Model, acls};
+use crate::theme::Tone;
 
 /// Maximum number of topics and of ACLs in a section.
 const LISTED_MAX: usize = 20;
@@ -81,7 +81,7 @@ fn topics(model: &Model, acl: &Acl, width: u16) -> Vec<Line<'static>> {
         text = format!("{text} and {}", count_more(names.len() - LISTED_MAX));
     }
     let mut lines =
-        vec![section(theme, format!("Matching topics: {}", clock::count(names.len() as i64)), width)];
+        vec![section(theme, format!("Matching topics: {}", format::count(names.len() as i64)), width)];
     lines.extend(wrap(if names.is_empty() { theme.dim("none") } else { theme.plain(text) }, width, 0));
     let hidden = cluster.diagnosis.hidden.topics.iter();
     lines.extend(hidden.flat_map(|hidden| wrap(theme.span(&**hidden, Tone::Warn), width, 0)));

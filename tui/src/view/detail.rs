@@ -1,25 +1,25 @@
 //! Details of objects as lines, which are shown on a page or beside a list.
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::event::EventKind;
+use kr_monitor::event::scope::Scope;
+use kr_monitor::format::words::{ids, text_or};
+use kr_monitor::snapshot::{Known, Partition, Reachability};
+use kr_monitor::state::event_groups;
+use kr_monitor::state::health::Health;
+use kr_monitor::{format, why};
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use crate::event::EventKind;
-use crate::layout::PANE_MARGIN;
-use crate::model::health::Health;
-use crate::model::scope::Scope;
-use crate::model::table::Entity;
-use crate::model::words::{ids, text_or};
-use crate::model::{Model, Page, brokers, clock, event_groups, events, partitions};
-use crate::snapshot::{Known, Partition, Reachability};
-use crate::theme::{Part, Tone};
-use crate::why;
-
 use super::text::{TIE, outdated, outdated_remark, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
+use crate::layout::PANE_MARGIN;
+use crate::model::table::Entity;
+use crate::model::{Model, Page, brokers, events, partitions};
+use crate::theme::{Part, Tone};
 
 /// Draws the details of an object, as a page or beside a list.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
@@ -109,7 +109,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     }
     if let Some(track) = cluster.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
-            Ok(mark) => clock::count(mark.0),
+            Ok(mark) => format::count(mark.0),
             Err(gap) => format!("? ({gap})"),
         };
         line = line + theme.dim(format!("  HW{TIE}")) + theme.plain(mark);
@@ -169,7 +169,7 @@ pub fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut V
     }
 }
 
-fn event_line(model: &Model, event: &crate::event::Event, with_subject: bool) -> Line<'static> {
+fn event_line(model: &Model, event: &kr_monitor::event::Event, with_subject: bool) -> Line<'static> {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let kind = event.change.kind();
     let subject = if with_subject { format!("{}: ", events::subject(&event.change)) } else { String::new() };
@@ -201,10 +201,10 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
     let load = cluster.loads.get(&id).copied().unwrap_or_default();
     let text = format!(
         "leads {} (preferred leader of {}), {}, {} of them not in the ISR",
-        clock::count(load.leads),
-        clock::count(load.preferred),
-        clock::counted(load.replicas, "replica"),
-        clock::count(load.lagging)
+        format::count(load.leads),
+        format::count(load.preferred),
+        format::counted(load.replicas, "replica"),
+        format::count(load.lagging)
     );
     add(&mut lines, theme.line(text, Tone::Plain), width, 0);
     if let Some(pulse) = cluster.pulses.get(&id) {
@@ -213,7 +213,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
             Err(gap) => format!("? ({gap})"),
         };
         let text = match &pulse.value.round_trip {
-            Ok(took) => format!("metadata applied up to {applied}, round trip {}", clock::span(*took)),
+            Ok(took) => format!("metadata applied up to {applied}, round trip {}", format::span(*took)),
             Err(gap) => format!("does not answer: {gap}"),
         };
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.pulse_age(id)), width, 0);
@@ -233,10 +233,10 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
 
 fn describe_reachability(reach: &Reachability) -> String {
     match reach {
-        Reachability::Answers(took) => format!("answers in {}", clock::span(*took)),
+        Reachability::Answers(took) => format!("answers in {}", format::span(*took)),
         Reachability::Refused => "refused: the host answers, the port is closed".to_owned(),
-        Reachability::Silent(after) => format!("silent for {}", clock::span(*after)),
-        Reachability::Stuck(after) => format!("connects, no answer for {}", clock::span(*after)),
+        Reachability::Silent(after) => format!("silent for {}", format::span(*after)),
+        Reachability::Stuck(after) => format!("connects, no answer for {}", format::span(*after)),
         Reachability::Failed(error) => error.to_string(),
     }
 }
@@ -247,7 +247,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
         let load = cluster.loads.get(&id).copied().unwrap_or_default();
         let text = format!(
             "missing from {} ISRs; in the whole cluster {} partitions below min ISR, {} offline",
-            clock::count(load.lagging),
+            format::count(load.lagging),
             cluster.counts.under_min,
             cluster.counts.offline
         );
@@ -262,7 +262,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     } else {
         Tone::Good
     };
-    let line = theme.plain(format!("another leader for {}, ", clock::counted(blast.leaders, "partition")))
+    let line = theme.plain(format!("another leader for {}, ", format::counted(blast.leaders, "partition")))
         + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
     add(lines, line, width, 0);
     if let Some(reason) = why::no_failover(cluster, &[id]) {
@@ -271,7 +271,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     if blast.unknown > 0 {
         let text = format!(
             "min.insync.replicas of {} is unknown so far",
-            clock::counted(blast.unknown, "partition")
+            format::counted(blast.unknown, "partition")
         );
         add(lines, theme.line(text, Tone::Dim), width, 0);
     }
@@ -288,13 +288,13 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
                 let bytes: u64 = directory.replicas.iter().map(|(_, bytes)| *bytes).sum();
                 let free = directory
                     .usable_bytes
-                    .map_or(String::new(), |free| format!(", {} free", clock::bytes(free)));
+                    .map_or(String::new(), |free| format!(", {} free", format::bytes(free)));
                 let error = directory.error.as_deref().map_or(String::new(), |error| format!("  {error} !!"));
                 let tone = if directory.error.is_some() { Tone::Bad } else { Tone::Plain };
                 let text = format!(
                     "{}  {} in {}{free}{error}",
                     directory.path,
-                    clock::bytes(bytes),
+                    format::bytes(bytes),
                     counted(directory.replicas.len(), "replica")
                 );
                 add(
@@ -363,11 +363,11 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line<'static>> {
             .sum();
         let text = format!(
             "{} changes: {} leader changes, {} ISR shrinks, {} ISR expands, {} offline",
-            clock::count(all),
-            clock::count(count(EventKind::Leader)),
-            clock::count(count(EventKind::IsrShrink)),
-            clock::count(count(EventKind::IsrExpand)),
-            clock::count(offline.into())
+            format::count(all),
+            format::count(count(EventKind::Leader)),
+            format::count(count(EventKind::IsrShrink)),
+            format::count(count(EventKind::IsrExpand)),
+            format::count(offline.into())
         );
         add(&mut lines, theme.line(text, Tone::Plain), width, 0);
         let first = event_groups::of_batch(&cluster.event_groups, number)

@@ -1,16 +1,16 @@
 //! Form for the values of a change, with the reason if it was refused, and with suggestions for the name of a config.
 
+use kr_monitor::format;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use crate::act::form::{Form, FormKind};
-use crate::model::{Model, clock};
-use crate::theme::{Part, Tone};
-
 use super::text::{tail, wrap};
 use super::topic::{config_table, config_value};
 use super::widgets::{input_line, paragraph, window};
+use crate::act::form::{Form, FormKind};
+use crate::model::Model;
+use crate::theme::{Part, Tone};
 
 /// Width of the labels.
 const LABEL: usize = 12;
@@ -59,7 +59,7 @@ fn present(model: &Model, form: &Form) -> Option<Line<'static>> {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let value = match &form.kind {
         FormKind::AddPartitions(topic) => {
-            clock::counted(cluster.topic(topic)?.columns.len() as i64, "partition")
+            format::counted(cluster.topic(topic)?.columns.len() as i64, "partition")
         }
         FormKind::EditConfig(_) if !form.is_choosing() => {
             let config =

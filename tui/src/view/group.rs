@@ -9,6 +9,11 @@
 mod tables;
 
 use kr_client::health::{GroupVerdict, Since};
+use kr_monitor::snapshot::{ReportedFinding, Time};
+use kr_monitor::state::GroupTrack;
+use kr_monitor::state::lag::{self, CatchUp, Trend};
+use kr_monitor::state::samples::Samples;
+use kr_monitor::{format, why};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
@@ -16,13 +21,8 @@ use ratatui::text::Line;
 use super::text::{TIE, outdated, section, shorten_middle, wrap};
 use super::widgets::{Pane, paragraph, trend_chart};
 use crate::layout::{PANE_MARGIN, below};
-use crate::model::cluster_state::GroupTrack;
-use crate::model::cluster_state::lag::{self, CatchUp, Trend};
-use crate::model::samples::Samples;
-use crate::model::{Model, Page, clock, groups};
-use crate::snapshot::{ReportedFinding, Time};
+use crate::model::{Model, Page, groups};
 use crate::theme::{Part, Theme, Tone};
-use crate::why;
 use tables::{GroupTable, GroupTables};
 
 /// Minimum width to show the partitions beside the explanation.
@@ -62,7 +62,7 @@ fn has_focus(model: &Model) -> bool {
 
 /// Formats the time since a start as `12s` or `at least 4m 10s`.
 fn lasting(since: Since, now: Time) -> String {
-    let span = clock::seconds(now.since(Time(since.at_ms)));
+    let span = format::seconds(now.since(Time(since.at_ms)));
     if since.is_exact { span } else { format!("at least {span}") }
 }
 
@@ -102,11 +102,11 @@ impl GroupPage<'_> {
         let mut rest = below(area, height);
         let under = (columns.len() == 1 && is_tall).then_some(Rect { height: TALL_CHART - 2, ..rest });
         if let Some(area) = row(1).or(under) {
-            self.draw_chart(frame, area, "Lag in records", &self.track.lag, |lag| clock::count(lag as i64));
+            self.draw_chart(frame, area, "Lag in records", &self.track.lag, |lag| format::count(lag as i64));
             rest = below(rest, under.map_or(0, |under| under.height));
         }
         if let Some(area) = row(2) {
-            let label = |millis: f64| clock::seconds(std::time::Duration::from_millis(millis as u64));
+            let label = |millis: f64| format::seconds(std::time::Duration::from_millis(millis as u64));
             self.draw_chart(frame, area, "Lag in time", &self.track.analysis.behind, label);
         }
         rest
@@ -150,7 +150,7 @@ impl GroupPage<'_> {
         let target = detail.assignment_epoch.filter(|target| Some(*target) < detail.epoch);
         let facts = [
             group_type.map(ToString::to_string),
-            Some(clock::counted(detail.members.len() as i64, "member")),
+            Some(format::counted(detail.members.len() as i64, "member")),
             detail.epoch.map(|epoch| format!("epoch {epoch}")),
             target.map(|target| format!("assignment of epoch {target}")),
             detail.assignor.as_ref().map(|assignor| format!("assignor {assignor}")),
@@ -165,8 +165,8 @@ impl GroupPage<'_> {
     fn lag(&self) -> Line<'static> {
         let (theme, total, as_of) = (self.theme, self.track.total(), self.track.latest.as_of);
         let records = match (total.exact(), total.at_least(), &self.track.latest.value.offsets) {
-            (Some(lag), ..) => clock::counted(lag, "record"),
-            (None, Some(lag @ 1..), _) => format!("at least {}", clock::counted(lag, "record")),
+            (Some(lag), ..) => format::counted(lag, "record"),
+            (None, Some(lag @ 1..), _) => format!("at least {}", format::counted(lag, "record")),
             (_, _, Ok(offsets)) if offsets.iter().all(|offset| offset.committed.is_none()) => {
                 return theme.line("no committed offsets", Tone::Dim);
             }
@@ -188,12 +188,14 @@ impl GroupPage<'_> {
         let track = self.model.cluster_state().group_track(self.id)?;
         let (theme, symbols, trend) = (self.theme, self.theme.symbols(), lag::trend(track)?);
         let rate =
-            track.lag.rate().map(|rate| format!(", {} records/s", clock::rate(rate))).unwrap_or_default();
+            track.lag.rate().map(|rate| format!(", {} records/s", format::rate(rate))).unwrap_or_default();
         Some(match (trend, lag::catch_up(track)) {
             (_, CatchUp::Done) => return None,
             (Trend::Rising, _) => theme.line(format!("{} rising{rate}", symbols.up), Tone::Warn),
-            (Trend::Falling, CatchUp::In(left)) => theme
-                .line(format!("{} falling, caught up in {}", symbols.down, clock::seconds(left)), Tone::Good),
+            (Trend::Falling, CatchUp::In(left)) => theme.line(
+                format!("{} falling, caught up in {}", symbols.down, format::seconds(left)),
+                Tone::Good,
+            ),
             (Trend::Falling, _) => theme.line(format!("{} falling{rate}", symbols.down), Tone::Plain),
             (Trend::Steady, _) => theme.line("the lag is steady", Tone::Dim),
         })
@@ -207,7 +209,7 @@ impl GroupPage<'_> {
         if let Some(age) = cluster.group_age(self.id) {
             let why = cluster.diagnosis.undescribed.get(self.id).map(|why| format!(": {why}"));
             add(
-                format!("this is the state of {} ago{}", clock::seconds(age), why.unwrap_or_default()),
+                format!("this is the state of {} ago{}", format::seconds(age), why.unwrap_or_default()),
                 Tone::Warn,
             );
         }
@@ -274,7 +276,7 @@ impl GroupPage<'_> {
             if count == 0 {
                 continue;
             }
-            lines.push(section(theme, format!("{title}: {}", clock::count(count as i64)), inner.width));
+            lines.push(section(theme, format!("{title}: {}", format::count(count as i64)), inner.width));
             // Only visible rows are formatted, and the headings stay above them.
             let first = top.saturating_sub(lines.len()).min(count);
             let end = lines.len() + 1 + count;
@@ -297,7 +299,7 @@ impl GroupPage<'_> {
         paragraph(frame, theme, inner, lines, self.model.detail_top);
         for (table, area) in GroupTable::ALL.into_iter().zip([right, below(left, height)]) {
             let (title, count) = (table.title(), tables.len(table));
-            let pane = Pane::new(theme, format!("{title}: {}", clock::count(count as i64)));
+            let pane = Pane::new(theme, format!("{title}: {}", format::count(count as i64)));
             let inner = self.aged(pane).focused(has_focus(self.model) && area == right).draw(frame, area);
             let rows = usize::from(inner.height.saturating_sub(1));
             let top = self.model.detail_top.min(count.saturating_sub(rows));

@@ -7,6 +7,11 @@
 
 use std::time::Duration;
 
+use kr_monitor::alarms::{self, Alarm, Severity};
+use kr_monitor::format;
+use kr_monitor::snapshot::{Mode, Time};
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::age::{DETAILS_CURRENT, OFFSETS_CURRENT};
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -16,12 +21,8 @@ use super::contexts;
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
-use crate::model::age::{DETAILS_CURRENT, OFFSETS_CURRENT};
-use crate::model::alarms::{self, Alarm, Severity};
-use crate::model::cluster_state::ClusterState;
 use crate::model::table::Entity;
-use crate::model::{Model, Page, Screen, clock};
-use crate::snapshot::{Mode, Time};
+use crate::model::{Model, Page, Screen};
 use crate::theme::{Part, Tone};
 
 /// Maximum time for the data of a newly opened page.
@@ -156,8 +157,8 @@ fn alarm_text(model: &Model, alarms: &[Alarm], is_named: bool) -> String {
     let now = if model.frozen.is_some() && model.playback.replay.is_none() { "now: " } else { "" };
     match alarms.len() as i64 {
         1 if is_named => format!(" {now}{} {marks} ", worst.text),
-        all if is_named => format!(" {now}{} {marks} +{} ", worst.text, clock::counted(all - 1, "alarm")),
-        all => format!(" {now}{} {marks} ", clock::counted(all, "alarm")),
+        all if is_named => format!(" {now}{} {marks} +{} ", worst.text, format::counted(all - 1, "alarm")),
+        all => format!(" {now}{} {marks} ", format::counted(all, "alarm")),
     }
 }
 
@@ -177,7 +178,7 @@ fn clock_texts(model: &Model) -> Vec<String> {
 /// Describes what limits this session.
 fn restrictions(model: &Model) -> Vec<String> {
     let throttled = model.live.traffic.throttled;
-    let throttled = (!throttled.is_zero()).then(|| format!("throttled for {}", clock::span(throttled)));
+    let throttled = (!throttled.is_zero()).then(|| format!("throttled for {}", format::span(throttled)));
     model.settings.is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
 }
 
@@ -189,11 +190,11 @@ fn traffic(model: &Model) -> Vec<String> {
         (false, false) => "polled",
         (false, true) => "polled less often",
     };
-    let cost = format!("{} requests/s, {}/s", traffic.requests, clock::bytes(traffic.bytes));
+    let cost = format!("{} requests/s, {}/s", traffic.requests, format::bytes(traffic.bytes));
     let recorded = traffic.recorded.map(|bytes| match bytes {
         // The file contains only its header.
         ..1000 => "recording".to_owned(),
-        bytes => format!("recording {}", clock::bytes(bytes)),
+        bytes => format!("recording {}", format::bytes(bytes)),
     });
     [source.to_owned(), cost].into_iter().chain(recorded).collect()
 }
@@ -225,7 +226,7 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
     if let Some(frozen) = &model.frozen {
         return (describe_playback(model, frozen), Tone::Plain);
     }
-    let age = |since: Time| clock::span(cluster.now.since(since));
+    let age = |since: Time| format::span(cluster.now.since(since));
     let lasting = |since: Time| format!(" for {}", age(since));
     let (word, detail, tone) = match (cluster.lost_since(), oldest(model)) {
         (Some(since), _) => ("NO ANSWER", lasting(since), Tone::Bad),
@@ -255,7 +256,7 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
 /// recording. Returns shorter forms as well.
 fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
     let live = &model.live;
-    let left = clock::span(live.now.since(frozen.now));
+    let left = format::span(live.now.since(frozen.now));
     if let Some(speed) = model.playback.replay {
         let state =
             if model.playback.is_playing { format!("REPLAY x{speed}") } else { "REPLAY PAUSED".to_owned() };
@@ -265,7 +266,7 @@ fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
     let at = if is_event(model) { live.zone.exact(frozen.now, live.now) } else { rough.clone() };
     let held = match live.events_seen.saturating_sub(frozen.events_seen) {
         0 => String::new(),
-        held => format!(", {}", clock::counted(held as i64, "newer event")),
+        held => format!(", {}", format::counted(held as i64, "newer event")),
     };
     vec![
         format!("PAUSED at {at} (-{left}){held}"),

@@ -1,5 +1,7 @@
 //! Page of the Lab: nodes on the left, effects of the last fault on the right, and the probe below.
 
+use kr_monitor::format;
+use kr_monitor::lab::report::Report;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
@@ -8,9 +10,8 @@ use super::list;
 use super::text::wrap;
 use super::widgets::{Pane, paragraph, sparkline};
 use crate::layout;
+use crate::model::Model;
 use crate::model::lab_table::{FaultEffect, consequences};
-use crate::model::{Model, clock};
-use crate::probe::report::Report;
 use crate::theme::{Theme, Tone};
 
 /// Draws the page.
@@ -51,7 +52,7 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let title = format!("After: {} at {}", fault.words(), cluster.zone.clock(fault.at));
     let inner = Pane::new(theme, title).draw(frame, area);
     let line = |effect: &FaultEffect| {
-        let line = theme.dim(format!("+{:<6} ", clock::span(effect.after)))
+        let line = theme.dim(format!("+{:<6} ", format::span(effect.after)))
             + theme.span(format!("{:<8}", effect.kind), effect.tone)
             + theme.plain(&effect.text);
         wrap(line, inner.width, if inner.width < 50 { 2 } else { 16 })
@@ -102,7 +103,7 @@ fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     let bad = |count: u64, name: &str| {
         let marks = if count > 0 { "!! " } else { "" };
         let tone = if count > 0 { Tone::Bad } else { Tone::Good };
-        (format!("{marks}{} {name}", clock::count(count as i64)), tone)
+        (format!("{marks}{} {name}", format::count(count as i64)), tone)
     };
     let mut first = Line::default();
     for (text, tone) in [
@@ -112,23 +113,23 @@ fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     ] {
         first.push_span(theme.span(text + "  ", tone));
     }
-    let first = first + theme.plain(format!("of {} acknowledged", clock::count(counts.acknowledged as i64)));
-    let pause = |pause: Option<crate::probe::report::Pause>| {
-        pause.map_or("-".to_owned(), |pause| clock::span(pause.span))
+    let first = first + theme.plain(format!("of {} acknowledged", format::count(counts.acknowledged as i64)));
+    let pause = |pause: Option<kr_monitor::lab::report::Pause>| {
+        pause.map_or("-".to_owned(), |pause| format::span(pause.span))
     };
     let second = format!(
         "longest pause  {} writing  {} reading",
         pause(report.longest_write),
         pause(report.longest_read)
     );
-    let span = |span: Option<std::time::Duration>| span.map_or("-".to_owned(), clock::span);
+    let span = |span: Option<std::time::Duration>| span.map_or("-".to_owned(), format::span);
     let third = format!(
         "write latency  {} median  {} p99    {} sent  {} read  {} failed",
         span(report.median),
         span(report.p99),
-        clock::count(counts.sent as i64),
-        clock::count(counts.read as i64),
-        clock::count(counts.failed as i64)
+        format::count(counts.sent as i64),
+        format::count(counts.read as i64),
+        format::count(counts.failed as i64)
     );
     let mut lines = vec![first, theme.line(second, Tone::Plain), theme.line(third, Tone::Plain)];
     lines.extend(report.error.as_ref().map(|error| theme.line(format!("last error: {error}"), Tone::Warn)));

@@ -1,30 +1,30 @@
 //! Draws a table of the model. Values are computed only for visible rows and columns.
 
+use kr_monitor::format::{self, words};
+use kr_monitor::snapshot::HiddenLists;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
-
-use crate::layout::{self, PANE_MARGIN};
-use crate::model::table::{Column, Field, RowId};
-use crate::model::{Model, Screen, clock, words};
-use crate::snapshot::HiddenLists;
-use crate::theme::{Part, Tone};
 
 use super::header::page_age;
 use super::text::{outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
+use crate::layout::{self, PANE_MARGIN};
+use crate::model::table::{Column, Field, RowId};
+use crate::model::{Model, Screen};
+use crate::theme::{Part, Tone};
 
 /// Formats a value. The text is not escaped.
 pub fn format_value(field: Field<'_>) -> String {
     match field {
         Field::Text(text) => text.into_owned(),
         Field::Ranked(_, word) | Field::Missing(word) => word.to_owned(),
-        Field::Number(number) => clock::count(number),
-        Field::Rate(rate) => clock::per_second(rate),
-        Field::Bytes(bytes) => clock::bytes(bytes),
-        Field::Span(span) if span.subsec_nanos() == 0 => clock::seconds(span),
-        Field::Span(span) => clock::span(span),
+        Field::Number(number) => format::count(number),
+        Field::Rate(rate) => format::per_second(rate),
+        Field::Bytes(bytes) => format::bytes(bytes),
+        Field::Span(span) if span.subsec_nanos() == 0 => format::seconds(span),
+        Field::Span(span) => format::span(span),
         Field::Nodes(nodes) => words::ids(nodes),
     }
 }
@@ -42,7 +42,7 @@ pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
         text.insert(0, '>');
     }
     match (column.age)(cluster, row) {
-        Some(age) => model.theme.dim(format!("{text} ({} old)", clock::seconds(age))),
+        Some(age) => model.theme.dim(format!("{text} ({} old)", format::seconds(age))),
         None => model.theme.span(text, tone),
     }
 }
@@ -106,7 +106,7 @@ fn hidden_parts(model: &Model, table: Rect, columns: usize) -> String {
     }
     let separator =
         if rows.is_empty() { String::new() } else { format!(" {} ", model.theme.symbols().separator) };
-    let both = format!("{rows}{separator}no room for {}", clock::counted(columns as i64, "column"));
+    let both = format!("{rows}{separator}no room for {}", format::counted(columns as i64, "column"));
     let can_zoom = layout::Areas::of(model).is_some_and(|areas| areas.detail.is_some());
     let advice = format!("{both}; {}", if can_zoom { "z zooms" } else { "c hides others" });
     [advice, both].into_iter().find(|text| text.len() + 2 <= usize::from(table.width)).unwrap_or(rows)
@@ -115,11 +115,11 @@ fn hidden_parts(model: &Model, table: Rect, columns: usize) -> String {
 /// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.
 pub fn pane(model: &Model) -> Pane {
     let (theme, list, name) = (model.theme, model.list(), model.screen().name());
-    let total = clock::count(list.total as i64);
+    let total = format::count(list.total as i64);
     let mut pane = match list.filter.is_empty() {
         _ if list.total == 0 && unrecorded::why_unknown(model).is_some() => Pane::new(theme, name),
         true => Pane::new(theme, format!("{name}: {total}")),
-        false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
+        false => Pane::new(theme, format!("{name}: {} of {total}", format::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
     };
     pane = pane.note(outdated(theme, page_age(model))).tip(keys_of_changes(model));
@@ -145,7 +145,7 @@ fn gaps(model: &Model) -> Vec<String> {
     let mut gaps = Vec::new();
     let missing = cluster.groups.as_ref().map_or(0, |seen| seen.value.1.len());
     if screen == Screen::Groups && missing > 0 {
-        let brokers = clock::counted(missing as i64, "broker");
+        let brokers = format::counted(missing as i64, "broker");
         gaps.push(format!("{brokers} did not answer; groups may be missing"));
     }
     let HiddenLists { topics, groups } = &cluster.diagnosis.hidden;

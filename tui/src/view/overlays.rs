@@ -1,22 +1,22 @@
 //! Overlays that cover a page: help, palette, filter, columns, log of requests and confirmation.
 
+use kr_monitor::format::{self, words};
 use kr_text::shell::option;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use ratatui::widgets::Clear;
 
+use super::text::{section, wrap};
+use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
+use super::{actions, contexts, list, records};
 use crate::commands::{COMMANDS, Command, CommandRisk};
 use crate::export::format::ExportFormat;
 use crate::layout::below;
 use crate::model::table::Column;
-use crate::model::{Model, Overlay, clock, words};
+use crate::model::{Model, Overlay};
 use crate::overlay;
 use crate::theme::{Part, Theme, Tone};
-
-use super::text::{section, wrap};
-use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
-use super::{actions, contexts, list, records};
 
 /// Draws the current overlay, if any.
 pub fn draw(frame: &mut Frame<'_>, model: &Model) {
@@ -164,8 +164,8 @@ fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
             theme.dim(cluster.zone.clock(call.at)),
             theme.plain(call.what.to_string()),
             theme.plain(words::text_or(call.node, "any")),
-            theme.plain(clock::bytes(call.bytes)),
-            theme.plain(clock::span(call.took)),
+            theme.plain(format::bytes(call.bytes)),
+            theme.plain(format::span(call.took)),
             theme.span(words::text_or(call.error.as_ref(), ""), Tone::Warn),
         ]
     });
@@ -187,7 +187,7 @@ fn recording(frame: &mut Frame<'_>, model: &Model) {
     let (texts, close) = match (&model.playback.recording.path, model.playback.replay) {
         (_, Some(_)) => (vec![theme.plain("this is a recording")], "esc closes"),
         (Some(path), _) => {
-            let bytes = clock::bytes(model.live.traffic.recorded.unwrap_or(0));
+            let bytes = format::bytes(model.live.traffic.recorded.unwrap_or(0));
             let texts = vec![
                 theme.plain(format!("this session is recorded to a private file, {bytes} so far")),
                 theme.plain("replay it with"),

@@ -1,5 +1,9 @@
 //! Overview page with health, quorum, brokers, groups and the worst partitions.
 
+use kr_monitor::alarms::{Alarm, Severity, alarms};
+use kr_monitor::format;
+use kr_monitor::snapshot::{HiddenLists, Time};
+use kr_monitor::state::ClusterState;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
@@ -8,11 +12,8 @@ use super::text::{self, TIE, wrap};
 use super::widgets::{DataTable, Pane, paragraph};
 use super::{list, quorum};
 use crate::layout::{self, PANE_MARGIN, below};
-use crate::model::alarms::{Alarm, Severity, alarms};
-use crate::model::cluster_state::ClusterState;
 use crate::model::table::{Column, RowId};
-use crate::model::{Model, Screen, clock, overview};
-use crate::snapshot::{HiddenLists, Time};
+use crate::model::{Model, Screen, overview};
 use crate::theme::{Theme, Tone};
 
 /// Columns of the small tables, each with the order in which it is dropped.
@@ -134,7 +135,7 @@ fn verdict(model: &Model) -> Line<'static> {
 }
 
 fn more_alarms(count: usize) -> String {
-    if count == 0 { String::new() } else { clock::counted(count as i64, "more alarm") }
+    if count == 0 { String::new() } else { format::counted(count as i64, "more alarm") }
 }
 
 /// Returns the lines of the first alarms, and the number of the others. They are wrapped if all of them fit that way.
@@ -194,12 +195,12 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
     let counts = cluster.counts;
     let of = |number: usize, state: &str, marks: &str, tone| match number {
         0 => PartitionCount { number: "0".to_owned(), state: state.to_owned(), tone: Tone::Dim },
-        _ => PartitionCount { number: clock::count(number as i64), state: format!("{state}{marks}"), tone },
+        _ => PartitionCount { number: format::count(number as i64), state: format!("{state}{marks}"), tone },
     };
     let mut under_min = of(counts.under_min, "below min ISR", " !!", Tone::Bad);
     // An unknown number must not be shown as zero.
     if counts.unknown_min > 0 {
-        under_min.state += &format!(" ({} unknown)", clock::count(counts.unknown_min as i64));
+        under_min.state += &format!(" ({} unknown)", format::count(counts.unknown_min as i64));
         under_min.tone = under_min.tone.max(Tone::Warn);
     }
     let moving = cluster.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
@@ -242,7 +243,7 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (Data
                 std::cmp::Reverse(tones.filter(|tone| matches!(tone, Tone::Warn | Tone::Bad)).max())
             };
             rows.sort_by_cached_key(severity);
-            format!("{} more on page {}", clock::count(more as i64), screen as usize + 1)
+            format!("{} more on page {}", format::count(more as i64), screen as usize + 1)
         }
     };
     // With enough room, columns keep their place when values change.
@@ -296,7 +297,7 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let is_complete = cluster.diagnosis.hidden == HiddenLists::default() && silent.is_empty();
     let extent = if is_complete { "" } else { " (incomplete)" };
     let (table, hint) = excerpt(model, Screen::Groups, GROUP_COLUMNS, area.inner(PANE_MARGIN));
-    let inner = Pane::new(theme, format!("Groups: {}{extent}", clock::count(groups.len() as i64)))
+    let inner = Pane::new(theme, format!("Groups: {}{extent}", format::count(groups.len() as i64)))
         .note(text::outdated(theme, cluster.group_list_age()))
         .hint(hint)
         .draw(frame, area);
@@ -311,7 +312,7 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, cluster, list) = (model.theme, model.cluster_state(), model.list());
     if !list.rows.is_empty() {
-        let title = format!("Worst partitions: {}", clock::count(list.rows.len() as i64));
+        let title = format!("Worst partitions: {}", format::count(list.rows.len() as i64));
         return list::draw(frame, model, Pane::new(theme, title).note(age(model, None)), area);
     }
     let inner = Pane::new(theme, "Worst partitions").draw(frame, area);

@@ -1,31 +1,30 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
 
+use kr_monitor::event::EventTime;
+use kr_monitor::format::words::{ids, text_or};
+use kr_monitor::snapshot::{Mode, Quorum};
+use kr_monitor::{format, why};
 use kr_wire::ids::NodeId;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use crate::event::EventTime;
-use crate::model::words::{ids, text_or};
-use crate::model::{Model, clock};
-use crate::snapshot::{Mode, Quorum};
-use crate::theme::{Theme, Tone};
-use crate::why;
-
 use super::text::wrap;
 use super::widgets::paragraph;
+use crate::model::Model;
+use crate::theme::{Theme, Tone};
 
 /// Draws the lines above the table of replicas.
 pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let mut lines = summary(model, area.width);
     if let Some(quorum) = cluster.known_quorum() {
-        let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| clock::count(mark.0));
+        let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| format::count(mark.0));
         let rate =
-            cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", clock::rate(rate)));
+            cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", format::rate(rate)));
         let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
         let open = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
-            (Some(end), Some(mark)) => clock::count((end - mark).max(0)),
+            (Some(end), Some(mark)) => format::count((end - mark).max(0)),
             _ => "?".to_owned(),
         };
         let mark = theme.dim("high watermark ") + theme.plain(mark + &rate);
@@ -61,7 +60,7 @@ pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
 pub fn members(model: &Model) -> Option<Line<'static>> {
     let quorum = model.cluster_state().known_quorum()?;
     let voters: Vec<NodeId> = quorum.voters.iter().map(|voter| voter.id).collect();
-    let observers = clock::counted(quorum.observers.len() as i64, "observer");
+    let observers = format::counted(quorum.observers.len() as i64, "observer");
     Some(model.theme.line(format!("voters {}, {observers}", ids(&voters)), Tone::Dim))
 }
 

@@ -1,6 +1,8 @@
 //! Records page: the matches of a search with its progress and problems, the selected record, and the two inputs.
 
 use kr_client::ConsumedRecord;
+use kr_monitor::format;
+use kr_monitor::snapshot::Time;
 use kr_records::display::{FoundRecord, TokenKind};
 use kr_records::search::{PartitionProblem, ProblemKind, SearchProgress, SearchStart};
 use kr_wire::fetch::IsolationLevel;
@@ -8,16 +10,14 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::layout::below;
-use crate::model::record_detail::DetailLine;
-use crate::model::records::{RecordBrowser, RecordField, SearchState};
-use crate::model::{Model, clock};
-use crate::record_layout::{PROBLEMS_MAX, RecordPanes};
-use crate::snapshot::Time;
-use crate::theme::{Part, Theme, Tone};
-
 use super::text::{age, fit, section, wrap};
 use super::widgets::{DataTable, Heading, Pane, input_line, paragraph, progress, scrollbar, window};
+use crate::layout::below;
+use crate::model::Model;
+use crate::model::record_detail::DetailLine;
+use crate::model::records::{RecordBrowser, RecordField, SearchState};
+use crate::record_layout::{PROBLEMS_MAX, RecordPanes};
+use crate::theme::{Part, Theme, Tone};
 
 /// Maximum number of partitions that a problem names.
 const NAMED_MAX: usize = 6;
@@ -105,7 +105,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
             _ if found.offsets_read == found.offsets_total => {
                 format!("waiting for {} partitions", found.pending.len())
             }
-            _ => format!("{:.0}% of {}", (ratio * 100.0).floor(), clock::count(found.offsets_total)),
+            _ => format!("{:.0}% of {}", (ratio * 100.0).floor(), format::count(found.offsets_total)),
         };
         let stop = if browser.request.query.is_some() { ", esc stops" } else { "" };
         let line = theme.line(format!("{text}{stop}"), Tone::Plain);
@@ -138,7 +138,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
 fn summary(browser: &RecordBrowser, found: &SearchProgress) -> String {
     let count = found.records.len() as i64;
     if browser.request.query.is_none() {
-        return clock::counted(count, "record");
+        return format::counted(count, "record");
     }
     let matches = if count == 1 { "match" } else { "matches" };
     let which = match browser.request.start {
@@ -147,7 +147,7 @@ fn summary(browser: &RecordBrowser, found: &SearchProgress) -> String {
         SearchStart::From(_) if found.has_newer => "first ",
         _ => "",
     };
-    format!("{which}{count} {matches} in {}", clock::counted(found.tested as i64, "record"))
+    format!("{which}{count} {matches} in {}", format::counted(found.tested as i64, "record"))
 }
 
 fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec<Line<'static>> {
@@ -155,7 +155,7 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
     for PartitionProblem { kind, partitions, reason } in problems.iter().take(PROBLEMS_MAX) {
         let subject = match &partitions[..] {
             [id] => format!("partition {id}"),
-            many if many.len() > NAMED_MAX => clock::counted(many.len() as i64, "partition"),
+            many if many.len() > NAMED_MAX => format::counted(many.len() as i64, "partition"),
             few => {
                 format!("partitions {}", few.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
             }
@@ -174,7 +174,7 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
     }
     if let more @ 1.. = problems.len().saturating_sub(PROBLEMS_MAX) {
         lines.push(theme.line(
-            format!("! {} with other partitions", clock::counted(more as i64, "more problem")),
+            format!("! {} with other partitions", format::counted(more as i64, "more problem")),
             Tone::Warn,
         ));
     }
@@ -220,7 +220,7 @@ fn cells(model: &Model, record: &FoundRecord) -> Vec<Span<'static>> {
     vec![
         theme.dim(time.unwrap_or("-".to_owned())),
         theme.plain(record.partition.to_string()),
-        theme.plain(clock::count(record.offset.0)),
+        theme.plain(format::count(record.offset.0)),
         key.preview().map_or(theme.dim("null"), |key| theme.span(key, key_tone)),
         value,
     ]
@@ -256,7 +256,7 @@ fn record(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         return;
     };
     let ConsumedRecord { topic, partition, offset, .. } = &detail.record.stored;
-    let title = format!("{topic}-{partition}, offset {}", clock::count(offset.0));
+    let title = format!("{topic}-{partition}, offset {}", format::count(offset.0));
     let inner = Pane::new(theme, title).focused(model.in_detail || !model.lists_records()).draw(frame, area);
     let line = |line: &DetailLine| match line {
         DetailLine::Heading(title) => section(theme, title, inner.width),

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format;
+use kr_monitor::format::words::text_or;
+use kr_monitor::snapshot::{EpochStart, Partition};
 use kr_wire::ids::NodeId;
 use ratatui::text::{Line, Span};
 
-use crate::model::words::text_or;
-use crate::model::{Model, clock};
-use crate::snapshot::{EpochStart, Partition};
-use crate::theme::Tone;
-
 use super::text::{outdated, wrap};
 use super::widgets::{DataTable, Heading};
+use crate::model::Model;
+use crate::theme::Tone;
 
 /// Returns a table of the replicas, and the reasons for unknown log ends.
 pub fn lines(
@@ -55,7 +55,7 @@ fn cells(
     let is_leader = partition.leader == Some(id);
     let track = cluster.ends.get(topic_partition);
     let end = match track.and_then(|track| track.latest.value.ends.iter().find(|(node, _)| *node == id)) {
-        Some((_, Ok(end))) => clock::count(end.0),
+        Some((_, Ok(end))) => format::count(end.0),
         Some((_, Err(_))) => "?".to_owned(),
         None => "-".to_owned(),
     };
@@ -70,11 +70,11 @@ fn cells(
             theme.span("NO !", Tone::Warn)
         },
         theme.plain(end),
-        theme.plain(text_or(behind.map(clock::count), "-")),
-        theme.plain(text_or(rate(id).map(clock::rate), "-")),
+        theme.plain(text_or(behind.map(format::count), "-")),
+        theme.plain(text_or(rate(id).map(format::rate), "-")),
         theme.plain(catch_up(behind, rate(id), partition.leader.and_then(rate))),
-        match (cluster.size(topic_partition, id).map(clock::bytes), cluster.disks_age(id)) {
-            (Some(size), Some(age)) => theme.dim(format!("{size} ({} old)", clock::seconds(age))),
+        match (cluster.size(topic_partition, id).map(format::bytes), cluster.disks_age(id)) {
+            (Some(size), Some(age)) => theme.dim(format!("{size} ({} old)", format::seconds(age))),
             (size, _) => theme.plain(text_or(size, "-")),
         },
     ]
@@ -86,7 +86,7 @@ fn catch_up(behind: Option<i64>, own: Option<f64>, leader: Option<f64>) -> Strin
         (Some(0), ..) => "-".to_owned(),
         (Some(behind), Some(own), Some(leader)) if own > leader => {
             let left = Duration::try_from_secs_f64(behind as f64 / (own - leader));
-            left.map_or("never".to_owned(), clock::span)
+            left.map_or("never".to_owned(), format::span)
         }
         // The replica keeps up with the leader, and the missing records are being copied.
         (Some(behind), Some(own), Some(leader)) if behind <= 100 && own > leader * 0.9 => "<1s".to_owned(),
@@ -120,7 +120,7 @@ pub fn epochs(model: &Model, partition: &TopicPartition, width: u16) -> Vec<Line
         vec![
             theme.plain(start.epoch.to_string()),
             theme.span(text_or(start.leader.or(own), "?"), Tone::Leader),
-            theme.plain(start.start.as_ref().map_or("?".to_owned(), |offset| clock::count(offset.0))),
+            theme.plain(start.start.as_ref().map_or("?".to_owned(), |offset| format::count(offset.0))),
             theme.plain(text_or(start.at.map(|at| cluster.zone.moment(at, cluster.now)), "?")),
             theme.dim(start.known_from.name()),
         ]

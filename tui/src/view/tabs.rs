@@ -1,16 +1,15 @@
 //! Second line of the screen: the tabs of all screens, or the path to the page.
 
+use kr_monitor::event::scope::Scope;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::widgets::Tabs;
 
+use super::text::{columns_of, fit, shorten_middle};
 use crate::layout;
-use crate::model::scope::Scope;
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
 use crate::theme::Part;
-
-use super::text::{columns_of, fit, shorten_middle};
 
 /// Draws the line.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {

@@ -4,19 +4,19 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use kr_monitor::format;
+use kr_monitor::snapshot::Time;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::escape::{escaped, is_printable_ascii};
-use crate::model::clock;
-use crate::snapshot::Time;
 use crate::theme::{Part, Theme, Tone};
 
 /// Non-breaking space. [`wrap`] replaces it with a normal one.
 pub const TIE: char = '\u{a0}';
 /// Age from which a value that is polled every few seconds counts as outdated.
-pub const STALE_AFTER: Duration = crate::model::age::OFFSETS_CURRENT;
+pub const STALE_AFTER: Duration = kr_monitor::state::age::OFFSETS_CURRENT;
 
 /// Returns the width of a text in columns.
 pub fn columns_of(text: &str) -> usize {
@@ -47,14 +47,14 @@ pub fn age_after(theme: Theme, now: Time, as_of: Time, current_for: Duration) ->
     outdated(theme, Some(now.since(as_of)).filter(|age| *age >= current_for))
 }
 
-/// Like [`age`], for an age from [`crate::model::age`].
+/// Like [`age`], for an age from [`kr_monitor::state::age`].
 pub fn outdated(theme: Theme, age: Option<Duration>) -> Span<'static> {
-    age.map(|age| theme.span(format!(" {} old", clock::span(age)), Tone::Warn)).unwrap_or_default()
+    age.map(|age| theme.span(format!(" {} old", format::span(age)), Tone::Warn)).unwrap_or_default()
 }
 
 /// Like [`outdated`], in parentheses, for a value within running text.
 pub fn outdated_remark(theme: Theme, age: Option<Duration>) -> Span<'static> {
-    age.map(|age| theme.span(format!(" ({} old)", clock::seconds(age)), Tone::Warn)).unwrap_or_default()
+    age.map(|age| theme.span(format!(" ({} old)", format::seconds(age)), Tone::Warn)).unwrap_or_default()
 }
 
 /// Wraps a line at spaces to fit the width. Continuation lines are indented. The line is never broken at a [`TIE`].

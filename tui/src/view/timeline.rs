@@ -1,17 +1,17 @@
 //! Timeline with a lane per kind of event and a column per period, newest on the right. It always ends at the present.
 //! A bar marks the displayed moment, and a `b` in the border each bookmark.
 
+use kr_monitor::event::EventKind;
+use kr_monitor::format;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::widgets::Sparkline;
 
-use crate::event::EventKind;
+use super::widgets::Pane;
 use crate::layout::{self, LANE_NAME_WIDTH};
 use crate::model::playback::Scale;
-use crate::model::{Model, clock, events};
+use crate::model::{Model, events};
 use crate::theme::{Part, Tone};
-
-use super::widgets::Pane;
 
 /// Lanes, most important first. Without enough room, the last ones are omitted.
 const LANES: [(&str, &[EventKind]); 5] = [
@@ -28,8 +28,8 @@ const FULL: u64 = 8;
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, symbols) = (model.theme, model.theme.symbols());
     let scale = Scale::of(model, layout::lane_columns(area));
-    let step = clock::span(scale.span / scale.columns as u32);
-    let span = clock::span(scale.span);
+    let step = format::span(scale.span / scale.columns as u32);
+    let span = format::span(scale.span);
     // The scale covers whole minutes, hours or days.
     let span = span.split(' ').next().unwrap_or_default();
     let inner = Pane::new(theme, "Timeline")
@@ -41,7 +41,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let total: u32 = counts.iter().sum();
         let tone = if total == 0 { Tone::Dim } else { events::tone(kinds[0]) };
         frame.render_widget(theme.dim(*name), row);
-        frame.render_widget(theme.span(clock::count(total.into()), tone).into_right_aligned_line(), row);
+        frame.render_widget(theme.span(format::count(total.into()), tone).into_right_aligned_line(), row);
         let bars = Sparkline::default()
             .data(counts.iter().map(|count| bar_height(*count)))
             .max(FULL)

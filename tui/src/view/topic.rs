@@ -11,27 +11,27 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigSource, TotalLag};
+use kr_monitor::event::scope::Scope;
+use kr_monitor::format;
+use kr_monitor::format::words::{count_more, ids, text_or};
+use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::snapshot::unrecorded::EffectiveConfig;
+use kr_monitor::snapshot::{GroupOffset, UnknownReason};
+use kr_monitor::state::health::Health;
+use kr_monitor::state::topic_summary::TopicEntry;
 use kr_text::size::human_bytes;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::layout::PANE_MARGIN;
-use crate::model::health::Health;
-use crate::model::scope::Scope;
-use crate::model::throughput::WriteUnit;
-use crate::model::topic_summary::TopicEntry;
-use crate::model::unrecorded::EffectiveConfig;
-use crate::model::words::{count_more, ids, text_or};
-use crate::model::{Model, Page, clock, groups, partitions};
-use crate::page_needs::READERS_MAX;
-use crate::snapshot::{GroupOffset, UnknownReason};
-use crate::theme::{Theme, Tone};
-
 use super::detail::add_newest_events;
 use super::text::{TIE, age, age_after, outdated, section, shorten_middle, wrap};
 use super::unrecorded::absent;
 use super::widgets::{DataTable, Heading, Pane, paragraph, sparkline, trend_chart};
+use crate::layout::PANE_MARGIN;
+use crate::model::{Model, Page, groups, partitions};
+use crate::page_needs::READERS_MAX;
+use crate::theme::{Theme, Tone};
 
 /// Minimum width of a page with the configs in a pane of their own.
 const TWO_COLUMNS: u16 = 130;
@@ -108,16 +108,16 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let replicas = topic.columns.partitions().next().map(|(_, first)| first.replicas.len());
     let measured = cluster.unrecorded.throughput(name, cluster.now);
     let records = match measured.map(|found| &found.latest.records) {
-        Some(Ok(records)) => clock::count(*records),
+        Some(Ok(records)) => format::count(*records),
         Some(Err(_)) => "unknown".to_owned(),
         None => absent(model).to_owned(),
     };
     let facts = [
-        ("partitions", Some(clock::count(topic.columns.len() as i64))),
+        ("partitions", Some(format::count(topic.columns.len() as i64))),
         ("replicas", replicas.map(|count| count.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
-        ("leader size", measured.and_then(|found| found.latest.size).map(clock::bytes)),
+        ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),
         ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
     ];
     let mut line = Line::from(theme.span(health.word(), partitions::tone(health)));
@@ -134,8 +134,8 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
 fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit, area: Rect) {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let (title, format): (&str, fn(f64) -> String) = match unit {
-        WriteUnit::Records => ("Records/s", clock::per_second),
-        WriteUnit::Bytes => ("Bytes/s", |rate| clock::bytes(rate as u64)),
+        WriteUnit::Records => ("Records/s", format::per_second),
+        WriteUnit::Bytes => ("Bytes/s", |rate| format::bytes(rate as u64)),
     };
     let pane = Pane::new(theme, title);
     let measured = cluster.unrecorded.throughput(topic, cluster.now).map(|found| (found, found.rate(unit)));
@@ -199,8 +199,8 @@ fn group_row(model: &Model, topic: &str, id: &str) -> Vec<Span<'static>> {
     let in_topic = detail.offsets.iter().flatten().filter(|offset| *offset.topic_partition.topic == *topic);
     let total: TotalLag = in_topic.map(GroupOffset::unread).collect();
     let lag = match (total.exact(), total.at_least()) {
-        (Some(lag), _) => clock::count(lag),
-        (None, Some(known)) if known > 0 => format!("at least {}", clock::count(known)),
+        (Some(lag), _) => format::count(lag),
+        (None, Some(known)) if known > 0 => format!("at least {}", format::count(known)),
         // Partitions without records and without a committed offset are not listed.
         (None, None) if detail.offsets.is_ok() => "0".to_owned(),
         _ => "unknown".to_owned(),

@@ -2,16 +2,16 @@
 
 use kr_client::admin::{TransactionDescription, is_open_transaction};
 use kr_client::health::BlockingTransaction;
+use kr_monitor::format;
+use kr_monitor::snapshot::Time;
 use ratatui::text::Line;
-
-use crate::model::table::TransactionKey;
-use crate::model::transactions::Transaction;
-use crate::model::{Model, clock};
-use crate::snapshot::Time;
-use crate::theme::{Part, Theme, Tone};
 
 use super::text::{labelled, section, wrap};
 use super::unrecorded::why_unknown;
+use crate::model::Model;
+use crate::model::table::TransactionKey;
+use crate::model::transactions::Transaction;
+use crate::theme::{Part, Theme, Tone};
 
 /// Maximum number of listed partitions.
 const PARTITIONS_MAX: usize = 500;
@@ -31,17 +31,17 @@ pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'stati
     let Transaction { blocking, listing, description, .. } = transaction;
     let started = description.and_then(|found| found.started_ms).zip(transaction.open_for());
     let since = |(started, open)| {
-        format!("{}, since {}", clock::span(open), cluster.zone.moment(Time(started), cluster.now))
+        format!("{}, since {}", format::span(open), cluster.zone.moment(Time(started), cluster.now))
     };
     let facts = [
         ("transactional id", listing.map(|listing| listing.id.clone())),
         ("open for", started.map(since)),
-        ("timeout", transaction.timeout().map(clock::span)),
+        ("timeout", transaction.timeout().map(format::span)),
         ("producer id", transaction.producer_id().map(|id| id.to_string())),
         ("producer epoch", description.map(|found| found.producer_epoch.to_string())),
         ("coordinator", listing.map(|listing| format!("broker {}", listing.coordinator))),
         ("partition", blocking.map(|found| found.topic_partition.to_string())),
-        ("last stable offset", blocking.map(|found| clock::count(found.last_stable_offset))),
+        ("last stable offset", blocking.map(|found| format::count(found.last_stable_offset))),
     ];
     let facts = facts.into_iter().filter_map(|(label, value)| Some((label, theme.plain(value?))));
     let state = ("state", theme.span(transaction.state(), transaction.tone()));
@@ -69,7 +69,7 @@ fn partitions(model: &Model, found: &TransactionDescription, width: u16) -> Vec<
     let theme = model.theme;
     let names: Vec<String> = found.partitions.iter().take(PARTITIONS_MAX).map(ToString::to_string).collect();
     let mut lines =
-        vec![section(theme, format!("Partitions: {}", clock::count(found.partitions.len() as i64)), width)];
+        vec![section(theme, format!("Partitions: {}", format::count(found.partitions.len() as i64)), width)];
     lines.extend(wrap(theme.plain(names.join(", ")), width, 0));
     lines.extend(wrap(
         theme.dim("read_committed consumers of these partitions wait until it ends"),

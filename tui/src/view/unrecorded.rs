@@ -1,10 +1,11 @@
 //! Texts for data that recordings do not contain: why it is absent, and why a list of it may be incomplete.
 
+use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::snapshot::unrecorded::{Polled, known};
+use kr_monitor::snapshot::{Known, UnknownReason};
+
 use crate::model::table::Entity;
-use crate::model::throughput::WriteUnit;
-use crate::model::unrecorded::{Polled, known};
 use crate::model::{Model, Screen};
-use crate::snapshot::{Known, UnknownReason};
 
 /// Returns the text for a value that has not been polled.
 pub fn absent(model: &Model) -> &'static str {

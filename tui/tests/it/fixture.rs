@@ -5,22 +5,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::commands::parse_key;
-use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
-use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::model::lab::{Fault, Node};
-use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg};
-use kr_tui::probe::report::{Counts, Pause, Report};
-use kr_tui::recording::RecordingBuffer;
-use kr_tui::recording::playback::{PlaybackRequest, RecorderUpdate};
-use kr_tui::requests::TrafficSummary;
-use kr_tui::snapshot::{
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::{BrokerChange, Change, Event, EventTime, IsrChange};
+use kr_monitor::lab::report::{Counts, Pause, Report};
+use kr_monitor::lab::{Fault, Node};
+use kr_monitor::recording::RecordingBuffer;
+use kr_monitor::recording::playback::{PlaybackRequest, RecorderUpdate};
+use kr_monitor::requests::TrafficSummary;
+use kr_monitor::snapshot::{
     Broker, BrokerPulse, Cluster, EpochHistory, EpochStart, Group, GroupDetail, GroupMember, GroupOffset,
     Mode, Observation, ObservedValue, Partition, PartitionElr, PartitionEnds, Quorum, QuorumReplica,
     Reachability, Source, Time, TopicColumns, TopicConfig, Topics,
 };
+use kr_monitor::state::ClusterState;
+use kr_tui::commands::parse_key;
+use kr_tui::model::{Model, Settings};
+use kr_tui::msg::{Cmd, Msg};
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::update;
 use kr_tui::view;

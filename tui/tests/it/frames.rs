@@ -1,11 +1,13 @@
 //! Tests of frames: their text at five sizes, and their styles in every palette.
 
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::event::{BrokerChange, Change, Event, EventTime};
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::{BrokerChange, Change, Event, EventTime};
+use kr_monitor::requests::TrafficSummary;
+use kr_monitor::snapshot::{
+    Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics,
+};
 use kr_tui::model::contexts::ContextColor;
 use kr_tui::msg::Msg;
-use kr_tui::requests::TrafficSummary;
-use kr_tui::snapshot::{Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics};
 use kr_tui::theme::{Glyphs, Palette, Part};
 use kr_wire::ids::NodeId;
 use ratatui::style::Color;

@@ -5,22 +5,19 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
+#[cfg(debug_assertions)]
+use kr_monitor::event::detector::EventDetector;
+use kr_monitor::poller::convert;
+use kr_monitor::snapshot::Time;
+use kr_monitor::snapshot::{Observation, ObservedValue, Source, Topics, scan_counter};
 use kr_tui::commands::parse_key;
 use kr_tui::model::Model;
 use kr_tui::msg::Msg;
-use kr_tui::snapshot::Time;
 use kr_tui::terminal::FrameWriter;
+use kr_tui::update::set_filter;
 use kr_tui::update::update;
 use kr_tui::view;
-#[cfg(debug_assertions)]
-use {
-    kr_tui::event_detector::EventDetector,
-    kr_tui::poller::convert,
-    kr_tui::scan_counter,
-    kr_tui::snapshot::{Observation, ObservedValue, Source, Topics},
-    kr_tui::update::set_filter,
-};
 
 use crate::large::{self, NOW};
 

@@ -2,14 +2,14 @@
 
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
 use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::msg::Msg;
-use kr_tui::poller::groups::report;
-use kr_tui::recording::playback::PlaybackPosition;
-use kr_tui::snapshot::{
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::poller::groups::report;
+use kr_monitor::recording::playback::PlaybackPosition;
+use kr_monitor::snapshot::{
     BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
     UnknownReason,
 };
+use kr_tui::msg::Msg;
 use kr_tui::theme::Palette;
 use kr_wire::ids::{NodeId, Offset};
 

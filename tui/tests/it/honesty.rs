@@ -3,18 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::event::{Change, Event, EventTime};
-use kr_tui::model::Screen;
-use kr_tui::model::alarms::alarms;
-use kr_tui::msg::Msg;
-use kr_tui::requests::TrafficSummary;
-use kr_tui::snapshot::{
+use kr_monitor::alarms::alarms;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::{Change, Event, EventTime};
+use kr_monitor::requests::TrafficSummary;
+use kr_monitor::snapshot::{
     BrokerPulse, Observation, ObservedValue, Partition, PartitionElr, Source, Time, TopicColumns, Topics,
     UnknownReason,
 };
+use kr_monitor::why;
+use kr_tui::model::Screen;
+use kr_tui::msg::Msg;
 use kr_tui::theme::Palette;
-use kr_tui::why;
 use kr_wire::ids::NodeId;
 
 use crate::fixture::{NOW, Robot, topic_partition};

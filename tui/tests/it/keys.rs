@@ -3,15 +3,15 @@
 
 use std::collections::HashSet;
 
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_monitor::requests::{Failure, Purpose};
+use kr_monitor::snapshot::Time;
 use kr_tui::act::CommandResult;
-use kr_tui::cluster_update::ClusterUpdate;
 use kr_tui::commands::parse_key;
 use kr_tui::model::{Model, Overlay};
 use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
-use kr_tui::poller::PollerCommand;
-use kr_tui::recording::input::{Key, KeyCode};
-use kr_tui::requests::{Failure, Purpose};
-use kr_tui::snapshot::Time;
 use kr_tui::theme::Palette;
 use kr_tui::update::update;
 

@@ -4,16 +4,16 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
-use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::model::{Model, Settings};
-use kr_tui::msg::Msg;
-use kr_tui::requests::TrafficSummary;
-use kr_tui::snapshot::{
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::{BrokerChange, Change, Event, EventTime, IsrChange};
+use kr_monitor::requests::TrafficSummary;
+use kr_monitor::snapshot::{
     Broker, Cluster, Mode, Observation, ObservedValue, Partition, Quorum, QuorumReplica, Source, Time,
     TopicColumns, Topics,
 };
+use kr_monitor::state::ClusterState;
+use kr_tui::model::{Model, Settings};
+use kr_tui::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::update;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};

@@ -1,11 +1,11 @@
 //! Test with random keys, mouse events, screen sizes and responses. Nothing may panic or draw outside its area. The
 //! failure message contains the seed, which reproduces the input.
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time, Topics};
 use kr_tui::commands::parse_key;
 use kr_tui::msg::Msg;
-use kr_tui::recording::input::{Key, KeyCode, Mouse, MouseAction};
-use kr_tui::snapshot::{Observation, ObservedValue, Source, Time, Topics};
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot, events, script};

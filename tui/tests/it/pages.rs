@@ -8,14 +8,14 @@ use kr_client::admin::{
     TransactionListing,
 };
 use kr_client::health::BlockingTransaction;
-use kr_tui::act::CommandResult;
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::model::throughput::{TopicMeasurement, Writes};
-use kr_tui::model::unrecorded::{
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
+use kr_monitor::snapshot::unrecorded::{
     AclList, EffectiveConfig, EffectiveConfigs, Readers, TransactionList, UnrecordedObservation,
 };
+use kr_monitor::snapshot::{Known, Observation, ObservedValue, Search, Source, Time, UnknownReason};
+use kr_tui::act::CommandResult;
 use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
-use kr_tui::snapshot::{Known, Observation, ObservedValue, Search, Source, Time, UnknownReason};
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 

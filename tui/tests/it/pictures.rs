@@ -5,16 +5,16 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::format::Zone;
+use kr_monitor::recording;
+use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
+use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
+use kr_monitor::snapshot::{Observation, Time};
 use kr_tui::commands::parse_key;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
-use kr_tui::model::clock::Zone;
-use kr_tui::model::throughput::{TopicMeasurement, Writes};
-use kr_tui::model::unrecorded::UnrecordedObservation;
 use kr_tui::msg::Msg;
-use kr_tui::recording;
-use kr_tui::snapshot::{Observation, Time};
 use kr_tui::theme::{Glyphs, Palette};
 
 use crate::fixture::{NOW, Robot, script, theme};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
+use kr_monitor::recording::input::{Mouse, MouseAction};
 use kr_records::search::SearchProgress;
 use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
@@ -12,7 +13,6 @@ use kr_schema::Format;
 use kr_tui::model::records::{SearchState, SearchUpdate};
 use kr_tui::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::record_search;
-use kr_tui::recording::input::{Mouse, MouseAction};
 use kr_tui::theme::Palette;
 use kr_wire::batch::BatchBuilder;
 use kr_wire::ids::{Offset, PartitionId};

@@ -1,11 +1,11 @@
 //! Tests of recordings: a replay shows identical frames, and earlier moments can be shown.
 
-use kr_tui::cluster_update::ClusterUpdate;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::format::Zone;
+use kr_monitor::snapshot::Time;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
-use kr_tui::model::clock::Zone;
 use kr_tui::msg::{Cmd, Msg};
-use kr_tui::snapshot::Time;
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot, events, script, theme};
@@ -53,11 +53,11 @@ fn watched() -> Robot {
         let now = Time(NOW.0 + second * 1000);
         robot.send(Msg::Tick(now));
         if second == 180 || second == 420 {
-            let at = kr_tui::event::EventTime::At(now);
+            let at = kr_monitor::event::EventTime::At(now);
             let batch = second.unsigned_abs();
             let events = events().split_off(1).into_iter();
             robot.send(Msg::Cluster(ClusterUpdate::Events(
-                events.map(|event| kr_tui::event::Event { when: at, batch, ..event }).collect(),
+                events.map(|event| kr_monitor::event::Event { when: at, batch, ..event }).collect(),
             )));
         }
     }

@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 
 use kr_client::health::{BlockingTransaction, StuckRebalance};
-use kr_tui::act::CommandResult;
-use kr_tui::cluster_update::ClusterUpdate;
-use kr_tui::commands::COMMANDS;
-use kr_tui::event::{Change, Event, EventTime};
-use kr_tui::model::table::Entity;
-use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
-use kr_tui::poller::{DataRequest, PollerCommand};
-use kr_tui::recording::input::{Mouse, MouseAction};
-use kr_tui::requests::{Failure, Purpose};
-use kr_tui::snapshot::{
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::{Change, Event, EventTime};
+use kr_monitor::poller::{DataRequest, PollerCommand};
+use kr_monitor::recording::input::{Mouse, MouseAction};
+use kr_monitor::requests::{Failure, Purpose};
+use kr_monitor::snapshot::{
     BrokerPulse, HiddenLists, Observation, ObservedValue, Search, Source, Time, Topics, UnknownReason,
 };
+use kr_tui::act::CommandResult;
+use kr_tui::commands::COMMANDS;
+use kr_tui::model::table::Entity;
+use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 

@@ -1,10 +1,10 @@
 //! Tests of keys without a function, and of text that is typed while no input is open.
 
+use kr_monitor::poller::PollerCommand;
+use kr_monitor::snapshot::Time;
 use kr_tui::act::CommandResult;
 use kr_tui::commands::{COMMANDS, CommandAction};
 use kr_tui::msg::{Cmd, Msg, TaskCommand};
-use kr_tui::poller::PollerCommand;
-use kr_tui::snapshot::Time;
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot};

@@ -133,8 +133,9 @@ fn epoch_table(items: &[PartitionDescription]) -> Table {
 /// Returns the leader epochs of a partition, as reported by its leader.
 async fn epochs(client: &Client, partition: &TopicPartition, latest: Option<i32>) -> Option<Vec<EpochRow>> {
     let history =
-        kr_tui::poller::requests::epochs(client, partition, latest.map(LeaderEpoch), &BTreeMap::new()).await;
-    let row = |start: kr_tui::snapshot::EpochStart| EpochRow {
+        kr_monitor::poller::requests::epochs(client, partition, latest.map(LeaderEpoch), &BTreeMap::new())
+            .await;
+    let row = |start: kr_monitor::snapshot::EpochStart| EpochRow {
         epoch: start.epoch.0,
         start_offset: start.start.ok().map(|offset| offset.0),
         first_batch_ms: start.at.map(|at| at.0),

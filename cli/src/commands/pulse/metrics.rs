@@ -1,7 +1,7 @@
 //! Metrics of `kr pulse -o prometheus`.
 
-use kr_tui::model::cluster_state::ClusterState;
-use kr_tui::snapshot::UnknownReason;
+use kr_monitor::snapshot::UnknownReason;
+use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
 use crate::output::metrics::{Metrics, lower_bound};

@@ -4,16 +4,16 @@ use std::path::Path;
 
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp, civil};
+use kr_monitor::format::Zone;
+use kr_monitor::recording::input::Key;
+use kr_monitor::recording::{self, RecordingBuffer};
+use kr_monitor::snapshot::Time;
 use kr_tui::app::ScreenSource;
 use kr_tui::commands::parse_key;
 use kr_tui::export;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::still::{self, FrameOptions};
 use kr_tui::model::Settings;
-use kr_tui::model::clock::Zone;
-use kr_tui::recording::input::Key;
-use kr_tui::recording::{self, RecordingBuffer};
-use kr_tui::snapshot::Time;
 use kr_tui::theme::Theme;
 
 use super::args::TuiArgs;
@@ -62,7 +62,7 @@ impl OpenedRecording {
     pub(super) fn show(mut self, speed: f64) -> Result<ScreenSource, CliError> {
         let reader = self
             .buffer
-            .reader_at(kr_tui::recording::playback::PlaybackPosition::at(self.end))
+            .reader_at(kr_monitor::recording::playback::PlaybackPosition::at(self.end))
             .map_err(damaged)?;
         let settings = Settings { is_read_only: true, ..reader.state.settings.into() };
         Ok(ScreenSource::Replay { settings, buffer: Box::new(self.buffer), from: self.from, speed })

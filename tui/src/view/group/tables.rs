@@ -6,12 +6,12 @@ use std::ops::Range;
 
 use kr_client::admin::{TopicPartition, TotalLag};
 use kr_client::health::{Since, is_rebalancing};
+use kr_monitor::format;
+use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
+use kr_monitor::state::{GroupTrack, lag};
 use ratatui::text::Span;
 
 use super::lasting;
-use crate::model::clock;
-use crate::model::cluster_state::{GroupTrack, lag};
-use crate::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use crate::theme::{Theme, Tone};
 use crate::view::widgets::{DataTable, Heading};
 
@@ -95,7 +95,7 @@ impl<'a> GroupTables<'a> {
     fn partition(&self, partition: &PartitionReport) -> Vec<Span<'static>> {
         let (theme, as_of) = (self.theme, self.track.latest.as_of);
         let number = |number: Option<i64>, missing| {
-            number.map_or_else(|| theme.dim(missing), |number| theme.plain(clock::count(number)))
+            number.map_or_else(|| theme.dim(missing), |number| theme.plain(format::count(number)))
         };
         let owner =
             partition.owners.first().and_then(|owner| Some((owner, self.members().get(owner.member)?)));
@@ -162,7 +162,7 @@ impl<'a> GroupTables<'a> {
                 self.name(member, ""),
                 theme.dim(&*member.host),
                 partitions,
-                theme.plain(lag.exact().map_or_else(|| lag.to_string(), clock::count)),
+                theme.plain(lag.exact().map_or_else(|| lag.to_string(), format::count)),
                 theme.dim(&*member.id),
             ];
             if group_epoch.is_some() {

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use kr_monitor::format;
 use ratatui::Frame;
 use ratatui::layout::{Alignment, Rect};
 use ratatui::symbols::Marker;
 use ratatui::widgets::{Axis, Chart, Dataset, GraphType, LineGauge, Sparkline};
 
-use crate::model::clock;
 use crate::theme::{Glyphs, Part, Theme, Tone};
 
 /// Shortest period of a chart, so that the first few points do not look like a trend.
@@ -35,7 +35,7 @@ pub fn trend_chart(
     }
     let start = points.iter().map(|(seconds, _)| *seconds).fold(-PERIOD_MIN_S, f64::min);
     let highest = points.iter().map(|(_, value)| *value).fold(1.0, f64::max);
-    let ago = clock::span(Duration::from_secs(-start as u64));
+    let ago = format::span(Duration::from_secs(-start as u64));
     let axis = Axis::default().style(theme.part(Part::Rule));
     let time = axis.clone().bounds([start, 0.0]).labels([theme.dim(format!("{ago} ago")), theme.dim("now")]);
     let values = axis.bounds([0.0, highest]).labels([0.0, highest].map(|value| theme.dim(label(value))));

@@ -1,0 +1,191 @@
+//! Combines the metadata log with polls. The log takes precedence over the responses of brokers.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use kr_client::admin::TopicPartition;
+use kr_wire::ids::LeaderEpoch;
+use kr_wire::time::Mono;
+
+use super::Poller;
+use super::observer::{LogMessage, NonTopicState};
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::event::{Change, Event};
+use crate::poller::schedule::PollTask;
+use crate::requests::{Failure, Purpose};
+use crate::snapshot::{
+    Broker, Cluster, Mode, Observation, ObservedValue, PartitionElr, Source, Topics, UnknownReason,
+};
+
+impl Poller {
+    /// Processes a message about the metadata log.
+    pub(super) async fn handle_log_message(&mut self, news: LogMessage) -> bool {
+        match news {
+            LogMessage::Events(events) => {
+                let news = self.select(events);
+                self.send_all(news).await
+            }
+            LogMessage::Past(past) => self.sender.send(ClusterUpdate::Past(past)).await.is_ok(),
+            LogMessage::Caught { topics, rest } => {
+                if self.is_exact {
+                    // The log was restarted from a snapshot, so some records may have been skipped.
+                    self.configs.follow(false);
+                    self.configs.follow(true);
+                    self.polls.ask_now(PollTask::Configs);
+                }
+                self.set_exact(true);
+                self.from_log = Some(rest.clone());
+                self.send_log_state(Some(topics), Some(rest)).await
+            }
+            LogMessage::Changed { events, topics, rest } => {
+                let news = self.select(events);
+                // The log is available again.
+                self.set_exact(true);
+                // Report the state before the events, so that the user finds it when going back to an event.
+                self.send_log_state(topics, rest).await && self.send_all(news).await
+            }
+            LogMessage::Lost(gap) => {
+                self.set_exact(false);
+                let failure = Failure {
+                    at: system_time(),
+                    purpose: Purpose::MetadataLog,
+                    node: None,
+                    error: gap.to_string().into(),
+                    is_total: false,
+                };
+                // Without permission, the poller simply continues without the log. That is rarely worth a message.
+                let is_worth_it = self.needs_log
+                    || !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
+                !is_worth_it || self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
+            }
+        }
+    }
+
+    /// Returns the new events of the log, and corrects the start times of controllers that were reported before.
+    fn select(&mut self, mut events: Vec<Event>) -> Vec<ClusterUpdate> {
+        self.update_from_events(&events);
+        if let Some(until) = self.inferred_until.filter(|_| !self.is_exact) {
+            events.retain(|event| event.when.latest() > until || epoch(event).is_some());
+        }
+        let was_said = |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.said);
+        let mut news: Vec<ClusterUpdate> =
+            events.iter().filter(was_said).filter_map(term).map(ClusterUpdate::Observed).collect();
+        self.compare_controllers(&mut events);
+        news.extend((!events.is_empty()).then_some(ClusterUpdate::Events(events)));
+        news
+    }
+
+    async fn send_all(&mut self, news: Vec<ClusterUpdate>) -> bool {
+        for update in news {
+            if self.sender.send(update).await.is_err() {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// The log and the quorum both report controller changes. Only the first report counts.
+    fn compare_controllers(&mut self, events: &mut Vec<Event>) {
+        self.remove_reported(events);
+        let told = events.iter().filter_map(epoch).max();
+        self.unsaid.retain(|(_, event)| epoch(event) > told);
+    }
+
+    /// Removes controller changes that were reported before, and remembers the others as reported.
+    pub(super) fn remove_reported(&mut self, events: &mut Vec<Event>) {
+        events.retain(|event| epoch(event).is_none_or(|epoch| self.said.is_none_or(|said| epoch > said)));
+        self.said = self.said.max(events.iter().filter_map(epoch).max());
+    }
+
+    /// Reports controller changes that the log should have reported by now.
+    pub(super) async fn report_missed_controllers(&mut self) -> bool {
+        let now = self.now();
+        let is_due = |(due, _): &mut (Mono, Event)| *due <= now;
+        let mut events: Vec<Event> = self.unsaid.extract_if(.., is_due).map(|(_, event)| event).collect();
+        self.remove_reported(&mut events);
+        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
+    }
+
+    pub(super) fn set_exact(&mut self, is_exact: bool) {
+        if self.is_exact != is_exact {
+            self.is_exact = is_exact;
+            self.infer.set_exact(is_exact);
+            self.polls.set_exact(is_exact);
+            self.configs.follow(is_exact);
+            self.schedule_polls();
+        }
+    }
+
+    /// Reports the state from the log. Topics come last, so that the state is complete when they arrive.
+    async fn send_log_state(&mut self, topics: Option<Topics>, rest: Option<NonTopicState>) -> bool {
+        let at = system_time();
+        let mut seen = Vec::new();
+        if let Some(rest) = rest {
+            seen.push(Observation::Elr(ObservedValue::new(self.eligible(&rest), at, Source::MetadataLog)));
+            let moving = ObservedValue::new(Ok(rest.moving.clone()), at, Source::MetadataLog);
+            seen.push(Observation::OngoingReassignment(moving));
+            self.from_log = Some(rest);
+            if let Some(cluster) = self.cluster.clone() {
+                seen.push(Observation::Cluster(ObservedValue::new(cluster, at, Source::MetadataLog)));
+            }
+        }
+        seen.extend(
+            topics.map(|topics| Observation::Topics(ObservedValue::new(topics, at, Source::MetadataLog))),
+        );
+        for observation in seen {
+            if !self.report_observation(observation).await {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Returns the eligible replicas of all partitions that have some, and empty entries for partitions that no longer
+    /// have any.
+    fn eligible(&mut self, rest: &NonTopicState) -> Vec<PartitionElr> {
+        let now: BTreeSet<TopicPartition> =
+            rest.eligible.iter().map(|elr| elr.topic_partition.clone()).collect();
+        let before = std::mem::replace(&mut self.had_eligible, now);
+        let is_over = |partition: &&TopicPartition| !self.had_eligible.contains(*partition);
+        let none = |partition: &TopicPartition| PartitionElr {
+            topic_partition: partition.clone(),
+            eligible: Ok(Vec::new()),
+            last_known: Ok(Vec::new()),
+        };
+        let mut eligible = rest.eligible.clone();
+        eligible.extend(before.iter().filter(is_over).map(none));
+        eligible
+    }
+}
+
+/// Returns the epoch of a new controller.
+fn epoch(event: &Event) -> Option<LeaderEpoch> {
+    match event.change {
+        Change::Controller { to_epoch, .. } => to_epoch,
+        _ => None,
+    }
+}
+
+/// Returns the leader term that starts with a controller change.
+fn term(event: &Event) -> Option<Observation> {
+    match event.change {
+        Change::Controller { to: Some(leader), to_epoch: Some(epoch), .. } => Some(Observation::LeaderTerm(
+            ObservedValue::new((leader, epoch), event.when.latest(), event.source),
+        )),
+        _ => None,
+    }
+}
+
+/// Combines the brokers from the log with the response of a broker. The log takes precedence.
+pub(super) fn combine(cluster: &mut Cluster, rest: &NonTopicState) {
+    let brokers = rest.brokers.iter().map(|known| {
+        let told = cluster.brokers.iter().find(|broker| broker.id == known.id);
+        // The log contains the first listener of each broker, which is not necessarily the one for clients.
+        let address = told.map_or_else(|| Arc::clone(&known.address), |told| Arc::clone(&told.address));
+        Broker { address, ..known.clone() }
+    });
+    cluster.brokers = brokers.collect();
+    cluster.metadata_version = rest.metadata_version.or(cluster.metadata_version);
+    cluster.mode = Some(Mode::KRaft);
+}

@@ -1,0 +1,600 @@
+//! Owner of the Kafka client. Runs the scheduled polls, follows the metadata log if that is allowed, and reports
+//! observations, events and failures.
+//!
+//! The decisions are made elsewhere: [`schedule`] determines the time of polls, [`convert`] interprets
+//! responses, [`crate::event::detector`] and [`crate::metadata_log`] find changes. Failures are reported and never end the
+//! poller.
+//!
+//! ```text
+//!   PollerCommand ──► run ──Start(poll)──► a task with the client ──FinishedPoll──► run ──► ClusterUpdate
+//!                      ▲                                                             │
+//!                      └───── schedule: pace, budget, cancellation ◄── tap, ended ◄──┘
+//! ```
+
+mod command;
+pub mod convert;
+pub mod diagnosis;
+pub mod displayed;
+mod exact;
+pub mod groups;
+pub mod hedge;
+pub mod observer;
+mod polls;
+pub mod requests;
+mod results;
+pub mod schedule;
+mod throughput;
+mod throughput_scan;
+mod topic_configs;
+mod traffic;
+mod unrecorded;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use displayed::DisplayedContent;
+use kr_client::admin::TopicPartition;
+use kr_client::{Client, Error, Options};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::time::Mono;
+use schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
+use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
+use tokio::time::{sleep, sleep_until};
+
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::event::Event;
+use crate::event::detector::EventDetector;
+use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
+use crate::snapshot::unrecorded::UnrecordedObservation;
+use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
+use diagnosis::TransactionScan;
+use groups::{GroupPoll, GroupWatch};
+use hedge::Hedges;
+use observer::NonTopicState;
+use polls::PollInput;
+use requests::EndOffsetsRequest;
+use throughput_scan::{ThroughputRequest, ThroughputScan, TopicLogs};
+use topic_configs::TopicConfigs;
+use traffic::{RequestMeter, RequestTotals};
+
+pub use command::{DataRequest, PollerCommand};
+
+/// Maximum number of responses that wait to be processed.
+const ANSWERS: usize = 256;
+
+/// Maximum time for one request. Polls repeat, so longer waits do not help.
+pub const REQUEST_WAIT: Duration = Duration::from_secs(3);
+
+/// Maximum time for one poll with all its requests.
+const POLL_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// Pauses between attempts to find the cluster.
+const CONNECT_PAUSES: [Duration; 3] =
+    [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(3)];
+
+/// Time for which log start offsets are reused.
+const STARTS_FRESH: Duration = Duration::from_secs(15);
+
+/// Options of the poller.
+#[derive(Clone, Debug)]
+pub struct PollOptions {
+    /// Connection options and safety rules.
+    pub client: Options,
+    /// Limits for requests and bytes.
+    pub budget: Budget,
+    /// True if the metadata log should be followed, provided that the cluster allows it.
+    pub follow_log: bool,
+    /// True if it is a failure that the cluster does not allow to read the metadata log.
+    pub needs_log: bool,
+}
+
+impl PollOptions {
+    /// Returns the default options for a cluster.
+    pub fn new(client: Options) -> Self {
+        Self { client, budget: Budget::default(), follow_log: true, needs_log: false }
+    }
+}
+
+/// Polls until the receiver of the messages is dropped.
+pub async fn run(
+    options: PollOptions,
+    mut intents: mpsc::UnboundedReceiver<PollerCommand>,
+    sender: mpsc::Sender<ClusterUpdate>,
+) {
+    let meter = RequestMeter::default();
+    let mut client_options = options.client.clone();
+    client_options.tap = Some(meter.tap());
+    client_options.timeout = client_options.timeout.min(POLL_TIMEOUT);
+    client_options.request_timeout = client_options.request_timeout.min(REQUEST_WAIT);
+    client_options.connect_timeout = client_options.connect_timeout.min(REQUEST_WAIT);
+    let Some((client, focus)) = connect(&client_options, &mut intents, &sender).await else { return };
+    let (answers_in, mut answers) = mpsc::channel(ANSWERS);
+    let (log_in, mut log) = mpsc::channel(ANSWERS);
+    let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
+    poller.focus = focus.unwrap_or_default();
+    poller.schedule_polls();
+    let mut observer = options.follow_log.then(|| tokio::spawn(observer::run(client, log_in)));
+    let mut second = tokio::time::interval(Duration::from_secs(1));
+    loop {
+        poller.start_due();
+        if !poller.report_missed_controllers().await {
+            break;
+        }
+        let deadline = poller.deadline();
+        let goes_on = tokio::select! {
+            intent = intents.recv() => match intent {
+                Some(intent) => poller.wanted(intent).await,
+                None => false,
+            },
+            Some(answer) = answers.recv() => poller.answered(answer).await,
+            Some(news) = log.recv(), if observer.is_some() => poller.handle_log_message(news).await,
+            _ = second.tick() => poller.report_traffic().await,
+            () = sleep_until(deadline) => true,
+        };
+        if !goes_on {
+            break;
+        }
+    }
+    poller.stop();
+    if let Some(observer) = observer.take() {
+        observer.abort();
+    }
+}
+
+/// Connects to the cluster, retrying and reporting failures. Returns the client and the last displayed content that was
+/// requested meanwhile, or `None` if the receiver of the messages was dropped.
+async fn connect(
+    options: &Options,
+    intents: &mut mpsc::UnboundedReceiver<PollerCommand>,
+    sender: &mpsc::Sender<ClusterUpdate>,
+) -> Option<(Client, Option<DisplayedContent>)> {
+    let mut focus = None;
+    for attempt in 0.. {
+        let error = match Client::connect(options.clone()).await {
+            Ok(client) => return Some((client, focus)),
+            Err(error) => error,
+        };
+        let failed = Failure {
+            at: system_time(),
+            purpose: Purpose::Connect,
+            node: None,
+            error: convert::chain(&error),
+            is_total: true,
+        };
+        sender.send(ClusterUpdate::Failed(failed)).await.ok()?;
+        let pause = sleep(CONNECT_PAUSES[attempt.min(CONNECT_PAUSES.len() - 1)]);
+        tokio::pin!(pause);
+        loop {
+            tokio::select! {
+                () = &mut pause => break,
+                intent = intents.recv() => match intent? {
+                    // Keep the displayed content. Single requests are dropped, because the user can repeat them.
+                    PollerCommand::Focus(wanted) => focus = Some(wanted),
+                    PollerCommand::Ask(DataRequest::Everything) => break,
+                    PollerCommand::Ask(_) => {}
+                },
+            }
+        }
+    }
+    None
+}
+
+/// Result of a poll.
+struct FinishedPoll {
+    poll_task: PollTask,
+    serial: u64,
+    learned: Result<PollResult, Error>,
+}
+
+enum PollResult {
+    Observations(Vec<Observation>),
+    Topics(crate::snapshot::Topics, u64),
+    Quorum(Box<Known<kr_client::admin::QuorumStatus>>),
+    Groups(GroupPoll),
+    /// Configs of topics for which only the minimum was requested.
+    Minimums(Vec<TopicConfig>),
+    /// Logs of the measured topics, with the time of the request.
+    Throughput(Time, ThroughputRequest, Vec<Known<TopicLogs>>),
+    Unrecorded(UnrecordedObservation),
+}
+
+struct Poller {
+    client: Client,
+    polls: PollSchedule,
+    beat: IdleLogRate,
+    infer: EventDetector,
+    focus: DisplayedContent,
+    meter: RequestMeter,
+    sum: RequestTotals,
+    calls: Vec<CallLine>,
+    budget: Budget,
+    answers: mpsc::Sender<FinishedPoll>,
+    sender: mpsc::Sender<ClusterUpdate>,
+    tasks: BTreeMap<PollTask, (u64, AbortHandle)>,
+    serial: u64,
+    asked: BTreeMap<PollTask, DataRequest>,
+    began: Instant,
+    /// Brokers that responded to the last request, most reliable first.
+    healthy: VecDeque<NodeId>,
+    silent: BTreeSet<NodeId>,
+    cluster: Option<Cluster>,
+    starts_at: Option<Instant>,
+    starts: BTreeMap<TopicPartition, Known<Offset>>,
+    /// Leader of each epoch.
+    led: BTreeMap<TopicPartition, BTreeMap<LeaderEpoch, Option<NodeId>>>,
+    led_count: usize,
+    configs: TopicConfigs,
+    scan: TransactionScan,
+    throughput: ThroughputScan,
+    hedges: Hedges,
+    groups: GroupWatch,
+    needs_log: bool,
+    is_exact: bool,
+    from_log: Option<NonTopicState>,
+    /// Partitions that had eligible replicas outside the ISR in the last report of the log.
+    had_eligible: BTreeSet<TopicPartition>,
+    /// Events of the log up to this time were already found by polling while the log was unavailable.
+    inferred_until: Option<Time>,
+    /// Controller changes that the log should report, with the time after which they are reported without it.
+    unsaid: Vec<(Mono, Event)>,
+    /// Epoch of the newest controller that was reported before the log did.
+    said: Option<LeaderEpoch>,
+}
+
+impl Poller {
+    fn new(
+        client: Client,
+        options: &PollOptions,
+        meter: RequestMeter,
+        answers: mpsc::Sender<FinishedPoll>,
+        sender: mpsc::Sender<ClusterUpdate>,
+    ) -> Self {
+        Self {
+            client,
+            polls: PollSchedule::new(options.budget, Mono(0)),
+            beat: IdleLogRate::default(),
+            infer: EventDetector::default(),
+            focus: DisplayedContent::default(),
+            meter,
+            sum: RequestTotals::default(),
+            calls: Vec::new(),
+            budget: options.budget,
+            answers,
+            sender,
+            tasks: BTreeMap::new(),
+            serial: 0,
+            asked: BTreeMap::new(),
+            began: Instant::now(),
+            healthy: VecDeque::new(),
+            silent: BTreeSet::new(),
+            cluster: None,
+            starts_at: None,
+            starts: BTreeMap::new(),
+            led: BTreeMap::new(),
+            led_count: 0,
+            configs: TopicConfigs::default(),
+            scan: TransactionScan::default(),
+            throughput: ThroughputScan::default(),
+            hedges: Hedges::default(),
+            groups: GroupWatch::default(),
+            needs_log: options.needs_log,
+            is_exact: false,
+            from_log: None,
+            had_eligible: BTreeSet::new(),
+            inferred_until: None,
+            unsaid: Vec::new(),
+            said: None,
+        }
+    }
+
+    fn now(&self) -> Mono {
+        Mono::default() + self.began.elapsed()
+    }
+
+    fn deadline(&self) -> tokio::time::Instant {
+        let next = self.polls.next_deadline(self.now());
+        let next = self.unsaid.iter().map(|(due, _)| *due).fold(next, Mono::min);
+        tokio::time::Instant::from_std(self.began + (next - Mono::default()))
+    }
+
+    fn stop(&mut self) {
+        for (_, task) in std::mem::take(&mut self.tasks).into_values() {
+            task.abort();
+        }
+    }
+
+    /// Starts the polls that are due, within the budget.
+    fn start_due(&mut self) {
+        self.account();
+        let now = self.now();
+        for step in self.polls.due(now) {
+            self.step(step);
+        }
+    }
+
+    fn step(&mut self, step: PollInstruction) {
+        match step {
+            PollInstruction::Cancel(poll_task) => {
+                if let Some((_, task)) = self.tasks.remove(&poll_task) {
+                    task.abort();
+                }
+            }
+            PollInstruction::Start(poll_task) => {
+                self.serial += 1;
+                let (serial, answers) = (self.serial, self.answers.clone());
+                let question = self.question(poll_task);
+                let task = tokio::spawn(async move {
+                    let learned = question.await;
+                    // Sending fails only if the poller has ended.
+                    let _ = answers.send(FinishedPoll { poll_task, serial, learned }).await;
+                });
+                self.tasks.insert(poll_task, (serial, task.abort_handle()));
+            }
+        }
+    }
+
+    /// Creates the request of a poll from the current state.
+    fn question(
+        &mut self,
+        poll_task: PollTask,
+    ) -> impl Future<Output = Result<PollResult, Error>> + Send + 'static + use<> {
+        let (ends, with_start) = match poll_task {
+            PollTask::Ends => (self.ends_wanted(), self.starts_are_due()),
+            _ => (Vec::new(), false),
+        };
+        let job = self.asked.get(&poll_task).cloned();
+        let (led, latest) = match &job {
+            Some(DataRequest::Epochs(partition)) => {
+                (self.led.get(partition).cloned().unwrap_or_default(), self.latest_epoch(partition))
+            }
+            _ => (BTreeMap::new(), None),
+        };
+        let brokers = self.cluster.as_ref().map(|cluster| cluster.brokers.clone());
+        let searched = match poll_task {
+            PollTask::Transactions => {
+                self.scan.next(&self.infer.known_state().topics, &self.focus.partitions)
+            }
+            _ => Vec::new(),
+        };
+        let now = self.now();
+        let measured = match poll_task {
+            PollTask::Throughput => self.throughput.next(&self.infer.known_state().topics, &self.focus, now),
+            _ => ThroughputRequest::default(),
+        };
+        PollInput {
+            client: self.client.clone(),
+            healthy: self.healthy.iter().copied().collect(),
+            focus: self.focus.clone(),
+            known: brokers.unwrap_or_default(),
+            ends,
+            silent: self.silent.clone(),
+            with_start,
+            searched,
+            measured,
+            hedges: self.hedges.clone(),
+            groups: self.group_request(poll_task),
+            job,
+            led,
+            latest,
+            topics: self.infer.known_state().topics.clone(),
+        }
+        .ask(poll_task)
+    }
+
+    fn group_request(&self, poll_task: PollTask) -> groups::GroupRequest {
+        let ids = match poll_task {
+            PollTask::GroupDetails => self.focus.groups.clone(),
+            PollTask::OtherGroups => self.groups.others(&self.focus.groups),
+            _ => return groups::GroupRequest::default(),
+        };
+        // A fenced broker stays silent, but others have taken over its groups and partitions.
+        let brokers = self.cluster.iter().flat_map(|cluster| &cluster.brokers);
+        let in_service = brokers.filter(|broker| !broker.is_fenced).map(|broker| broker.id);
+        self.groups.request(&ids, in_service.filter(|id| self.silent.contains(id)).collect())
+    }
+
+    fn latest_epoch(&self, topic_partition: &TopicPartition) -> Option<LeaderEpoch> {
+        self.infer
+            .known_state()
+            .topics
+            .get(&topic_partition.topic)?
+            .partition(topic_partition.partition)?
+            .epoch
+    }
+
+    fn ends_wanted(&self) -> Vec<EndOffsetsRequest> {
+        let topics = &self.infer.known_state().topics;
+        let wanted = |topic_partition: &TopicPartition| {
+            let row = topics.get(&topic_partition.topic)?.partition(topic_partition.partition)?;
+            Some(EndOffsetsRequest {
+                topic_partition: topic_partition.clone(),
+                leader: row.leader,
+                replicas: row.replicas.to_vec(),
+            })
+        };
+        self.focus.partitions.iter().filter_map(wanted).collect()
+    }
+
+    fn starts_are_due(&mut self) -> bool {
+        let are_due = self.starts_at.is_none_or(|at| at.elapsed() >= STARTS_FRESH);
+        if are_due {
+            self.starts_at = Some(Instant::now());
+        }
+        are_due
+    }
+
+    /// Processes the result of a poll. Returns false if the receiver of the messages was dropped.
+    async fn answered(&mut self, answer: FinishedPoll) -> bool {
+        let FinishedPoll { poll_task, serial, learned } = answer;
+        match self.tasks.get(&poll_task) {
+            Some((running, _)) if *running == serial => {}
+            // The poll was cancelled before its result arrived.
+            _ => return true,
+        }
+        self.tasks.remove(&poll_task);
+        self.asked.remove(&poll_task);
+        let bytes = match &learned {
+            Ok(PollResult::Topics(_, bytes)) => *bytes,
+            _ => 0,
+        };
+        // Keep polling a lost quorum at full rate, because each request has a sufficient timeout.
+        let is_ok =
+            learned.as_ref().map_or(poll_task == PollTask::Quorum, |learned| !contains_failure(learned));
+        self.polls.ended(poll_task, is_ok, self.requests_of(poll_task), bytes, self.now());
+        match learned {
+            Ok(learned) => self.learned(learned).await,
+            Err(error) => self.failed(poll_task, &error).await,
+        }
+    }
+
+    /// Returns the number of requests of a poll.
+    fn requests_of(&self, poll_task: PollTask) -> u32 {
+        let brokers = u32::try_from(self.healthy.len()).unwrap_or(1).max(1);
+        match poll_task {
+            PollTask::Ends | PollTask::Throughput | PollTask::Readers | PollTask::TransactionList => {
+                brokers.saturating_mul(2).min(20)
+            }
+            PollTask::GroupList => brokers.min(20),
+            PollTask::GroupDetails | PollTask::OtherGroups => 3,
+            PollTask::Shape => 2,
+            _ => 1,
+        }
+    }
+
+    /// Sets the repeated polls: those of every broker and of the displayed content.
+    fn schedule_polls(&mut self) {
+        let brokers = self.cluster.iter().flat_map(|cluster| &cluster.brokers);
+        let ids: Vec<NodeId> = brokers.filter(|broker| !broker.is_fenced).map(|broker| broker.id).collect();
+        let mut wanted: Vec<PollTask> = ids.iter().copied().map(PollTask::Pulse).collect();
+        let focus = &self.focus;
+        let mut want = |poll_task, is_wanted: bool| wanted.extend(is_wanted.then_some(poll_task));
+        want(PollTask::FocusTopics, !focus.topics.is_empty() && !self.is_exact);
+        want(PollTask::Configs, !focus.topics.is_empty());
+        want(PollTask::Ends, !focus.partitions.is_empty());
+        want(PollTask::Elr, !focus.partitions.is_empty());
+        want(PollTask::Moves, focus.moves && !self.is_exact);
+        let watches_groups = focus.alarms && self.infer.known_state().has_all_topics && self.polls.is_small();
+        want(PollTask::GroupList, focus.group_list || watches_groups);
+        want(PollTask::OtherGroups, watches_groups && !self.groups.others(&focus.groups).is_empty());
+        want(PollTask::GroupDetails, !focus.groups.is_empty());
+        want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
+        want(PollTask::Rebalances, focus.alarms && !ids.is_empty());
+        want(PollTask::Hidden, true);
+        want(PollTask::Throughput, !focus.measured.is_empty() || focus.measures_all);
+        want(PollTask::EffectiveConfigs, focus.configured.is_some());
+        want(PollTask::Readers, focus.readers && !ids.is_empty());
+        want(PollTask::TransactionList, focus.transactions && !ids.is_empty());
+        want(PollTask::Acls, focus.acls);
+        if focus.sizes {
+            wanted.extend(ids.iter().copied().map(PollTask::Disks));
+        }
+        // Brokers that left are no longer polled, and are not used for other requests.
+        self.healthy.retain(|id| ids.contains(id));
+        for step in self.polls.want(&wanted) {
+            self.step(step);
+        }
+    }
+
+    /// Processes a request to the poller.
+    async fn wanted(&mut self, intent: PollerCommand) -> bool {
+        match intent {
+            PollerCommand::Focus(focus) => {
+                if focus == self.focus {
+                    return true;
+                }
+                let moved = focus.has_other_objects_than(&self.focus);
+                self.focus = focus;
+                self.starts_at = None;
+                if moved {
+                    for step in self.polls.screen_moved() {
+                        self.step(step);
+                    }
+                }
+                self.schedule_polls();
+                true
+            }
+            PollerCommand::Ask(DataRequest::Everything) => {
+                self.polls.ask_everything();
+                true
+            }
+            PollerCommand::Ask(request) => self.ask(request),
+        }
+    }
+
+    fn ask(&mut self, job: DataRequest) -> bool {
+        let is_under_way = |known: &DataRequest| match known {
+            DataRequest::Minimums(_) => matches!(job, DataRequest::Minimums(_)),
+            _ => *known == job,
+        };
+        if !self.asked.values().any(is_under_way) {
+            let poll_task = self.polls.ask_once();
+            self.asked.insert(poll_task, job);
+        }
+        true
+    }
+
+    /// Records the cost of the finished requests.
+    fn account(&mut self) {
+        let now = self.now();
+        for exchange in self.meter.take() {
+            let bytes = (exchange.sent_bytes + exchange.received_bytes) as u64;
+            self.polls.spent(1, bytes);
+            if let Some(span) = exchange.throttle {
+                self.polls.throttled(span, now);
+            }
+            self.sum.add(&exchange);
+            let node = self.client.view().brokers().find(|b| b.address == exchange.address).map(|b| b.id);
+            self.calls.push(CallLine {
+                at: system_time(),
+                what: format!("{} v{}", exchange.name, exchange.version).into(),
+                node,
+                bytes: exchange.received_bytes as u64,
+                took: exchange.took,
+                error: exchange.failure.map(Arc::from),
+            });
+        }
+    }
+
+    async fn report_traffic(&mut self) -> bool {
+        self.account();
+        let sum = std::mem::take(&mut self.sum);
+        let traffic = TrafficSummary {
+            requests: sum.requests,
+            bytes: sum.bytes,
+            budget: self.budget.bytes,
+            is_stretched: self.polls.is_stretched(),
+            throttled: sum.throttled,
+            is_exact: self.is_exact,
+            recorded: None,
+            calls: std::mem::take(&mut self.calls),
+        };
+        self.sender.send(ClusterUpdate::Traffic(traffic)).await.is_ok()
+    }
+}
+
+/// Returns true if a successful poll should slow down as after a failure, because its response contains one.
+fn contains_failure(learned: &PollResult) -> bool {
+    match learned {
+        PollResult::Quorum(status) => {
+            matches!(**status, Err(UnknownReason::Denied(_) | UnknownReason::Unsupported(_)))
+        }
+        PollResult::Observations(seen) => seen.iter().any(|seen| match seen {
+            Observation::Pulses(seen) => seen.value.iter().any(|pulse| pulse.round_trip.is_err()),
+            Observation::Disks(seen) => seen.value.iter().any(|disks| disks.directories.is_err()),
+            Observation::OngoingReassignment(seen) => seen.value.is_err(),
+            _ => false,
+        }),
+        PollResult::Unrecorded(seen) => matches!(seen, UnrecordedObservation::Acls(Err(_))),
+        PollResult::Throughput(..) => false,
+        PollResult::Groups(_) => false,
+        PollResult::Topics(..) | PollResult::Minimums(_) => false,
+    }
+}
+
+/// Returns true if the failure is permanent, so that an early retry would fail as well.
+fn is_lasting(error: &Error) -> bool {
+    matches!(convert::gap(error), UnknownReason::Denied(_) | UnknownReason::Unsupported(_))
+}

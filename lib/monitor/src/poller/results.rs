@@ -1,0 +1,263 @@
+//! Processes the results of polls: reports observations and failures to the core, and adjusts the schedule to the
+//! changes that they reveal.
+
+use std::time::Duration;
+
+use kr_client::Error;
+use kr_wire::ids::NodeId;
+
+use super::exact::combine;
+use super::{PollResult, Poller, convert};
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::event::detector::time_of;
+use crate::event::{Change, Event, EventTime};
+use crate::poller::DataRequest;
+use crate::poller::schedule::PollTask;
+use crate::requests::{Failure, Purpose};
+use crate::snapshot::unrecorded::UnrecordedObservation;
+use crate::snapshot::{Mode, Observation, ObservedValue, PartitionEnds, Source, UnknownReason};
+
+/// Maximum delay of the metadata log when the quorum reports a new controller. A log that is read from a frozen
+/// controller does not show it.
+const LOG_LATE: Duration = Duration::from_secs(1);
+
+/// Maximum number of leader changes that are stored for the history of epochs.
+const LEADER_CHANGES_MAX: usize = 200_000;
+
+impl Poller {
+    pub(super) async fn learned(&mut self, learned: PollResult) -> bool {
+        match learned {
+            PollResult::Observations(seen) => {
+                for observation in seen {
+                    if !self.report_observation(observation).await {
+                        return false;
+                    }
+                }
+                true
+            }
+            PollResult::Quorum(status) => {
+                let quorum = status.map(|status| convert::quorum(&status));
+                if let Ok(known) = &quorum
+                    && let Some(high_watermark) = known.high_watermark
+                    && self.beat.observe(high_watermark.0, self.now())
+                {
+                    self.polls.log_moved();
+                }
+                self.report_observation(Observation::Quorum(ObservedValue::new(
+                    quorum,
+                    system_time(),
+                    Source::Quorum,
+                )))
+                .await
+            }
+            PollResult::Topics(topics, _) => {
+                // The log is newer than the response of any broker.
+                if self.is_exact {
+                    return true;
+                }
+                self.check_controller();
+                self.report_observation(Observation::Topics(ObservedValue::new(
+                    topics,
+                    system_time(),
+                    Source::Metadata,
+                )))
+                .await
+            }
+            PollResult::Groups(poll) => {
+                let [reports, undescribed] = self.groups.learn(poll);
+                self.report_observation(reports).await && self.report_observation(undescribed).await
+            }
+            PollResult::Throughput(at, request, logs) => {
+                let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
+                self.sender.send(ClusterUpdate::Unrecorded(at, seen)).await.is_ok()
+            }
+            PollResult::Unrecorded(seen) => {
+                self.sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_ok()
+            }
+            PollResult::Minimums(mut configs) => {
+                self.configs.learn_minimums(&mut configs, self.now());
+                let seen = Observation::Configs(ObservedValue::new(configs, system_time(), Source::Configs));
+                self.want_minimums();
+                self.sender.send(ClusterUpdate::Observed(seen)).await.is_ok()
+            }
+        }
+    }
+
+    /// In ZooKeeper mode, every Metadata response contains the controller. If it changed, the brokers are polled at
+    /// once.
+    fn check_controller(&mut self) {
+        let with_zookeeper = self.cluster.as_ref().filter(|known| known.mode == Some(Mode::ZooKeeper));
+        if with_zookeeper.is_some_and(|known| known.zookeeper_controller != self.client.view().controller) {
+            self.polls.ask_now(PollTask::Shape);
+        }
+    }
+
+    /// Reports an observation and the changes that follow from it.
+    pub(super) async fn report_observation(&mut self, mut seen: Observation) -> bool {
+        match &mut seen {
+            Observation::Cluster(seen) => {
+                if let Some(rest) = self.from_log.as_ref().filter(|_| self.is_exact) {
+                    combine(&mut seen.value, rest);
+                }
+                self.cluster = Some(seen.value.clone());
+            }
+            Observation::Pulses(seen) => {
+                for pulse in &seen.value {
+                    self.note_pulse(pulse.id, pulse.round_trip.is_ok());
+                }
+            }
+            Observation::Transactions(seen) => {
+                self.scan.suspects =
+                    seen.value.found.iter().map(|found| found.topic_partition.topic.clone()).collect();
+            }
+            Observation::Ends(seen) => self.fill_starts(&mut seen.value),
+            Observation::Configs(seen) => {
+                let now = self.now();
+                self.configs.learn(&mut seen.value, now);
+                if self.configs.is_settling(now) {
+                    self.polls.ask_again(PollTask::Configs, now + Duration::from_secs(1));
+                }
+            }
+            _ => {}
+        }
+        let mut events = self.infer.observe(&seen);
+        self.groups.observe(&mut seen, &self.silent);
+        self.remove_reported(&mut events);
+        let due = self.now() + LOG_LATE;
+        self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
+        let is_shape =
+            matches!(seen, Observation::Cluster(_) | Observation::Topics(_) | Observation::Groups(_));
+        if let Observation::Topics(seen) = &mut seen {
+            self.configs.observe(self.infer.changed_topics());
+            // Replace the parts of an outdated response by the known state.
+            self.infer.known_state().correct(&mut seen.value);
+        }
+        if !events.is_empty() {
+            self.update_from_events(&events);
+            if !self.is_exact {
+                self.inferred_until = Some(time_of(&seen));
+            }
+        }
+        self.want_minimums();
+        if is_shape {
+            self.polls.set_partitions(self.infer.known_state().partitions());
+            self.schedule_polls();
+        }
+        if self.sender.send(ClusterUpdate::Observed(seen)).await.is_err() {
+            return false;
+        }
+        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
+    }
+
+    /// Adds the log start offsets of the last request, because they are requested only from time to time.
+    fn fill_starts(&mut self, ends: &mut [PartitionEnds]) {
+        if ends.iter().any(|ends| ends.start != Err(UnknownReason::NotAsked)) {
+            self.starts =
+                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect();
+            return;
+        }
+        for ends in ends {
+            if let Some(start) = self.starts.get(&ends.topic_partition) {
+                ends.start = start.clone();
+            }
+        }
+    }
+
+    fn note_pulse(&mut self, id: NodeId, is_ok: bool) {
+        if is_ok {
+            self.silent.remove(&id);
+            if !self.healthy.contains(&id) {
+                self.healthy.push_back(id);
+            }
+        } else {
+            self.silent.insert(id);
+            self.healthy.retain(|healthy| *healthy != id);
+        }
+    }
+
+    /// Requests `min.insync.replicas` of unhealthy topics if it is unknown, because it determines whether writes are
+    /// rejected.
+    fn want_minimums(&mut self) {
+        let wanted = self.configs.wanted(self.now());
+        if !wanted.is_empty() {
+            self.ask(DataRequest::Minimums(wanted));
+        }
+    }
+
+    /// Updates the leader history and the schedule according to events.
+    pub(super) fn update_from_events(&mut self, events: &[Event]) {
+        let now = self.now();
+        for event in events {
+            if self.configs.apply_event(event, now) && self.is_shown(&event.change) {
+                self.polls.ask_now(PollTask::Configs);
+                self.polls.ask_now(PollTask::EffectiveConfigs);
+            }
+            match &event.change {
+                Change::Unfence(broker) => self.polls.ask_now(PollTask::Pulse(broker.broker)),
+                // If a leader changed, a broker has often failed, or the controller in ZooKeeper mode.
+                Change::Leader { .. } if !self.is_exact => self.polls.ask_now(PollTask::Shape),
+                // Replicas that are being added do not count as missing.
+                Change::Replicas { .. } if !self.is_exact => self.polls.ask_now(PollTask::Moves),
+                _ => {}
+            }
+            let Change::Leader { topic_partition, to, to_epoch: Some(epoch), .. } = &event.change else {
+                continue;
+            };
+            // Only exact events are stored: an interval has no exact time, and a gap in the epochs hides leaders.
+            let EventTime::At(_) = event.when else { continue };
+            if self.led_count >= LEADER_CHANGES_MAX
+                && let Some((_, forgotten)) = self.led.pop_first()
+            {
+                self.led_count -= forgotten.len();
+            }
+            let known = self.led.entry(topic_partition.clone()).or_default();
+            self.led_count += usize::from(known.insert(*epoch, *to).is_none());
+        }
+        self.want_minimums();
+    }
+
+    /// Returns true if a changed config affects a displayed topic.
+    fn is_shown(&self, change: &Change) -> bool {
+        change.topic().is_none_or(|topic| self.focus.topics.iter().any(|shown| **shown == *topic))
+    }
+
+    pub(super) async fn failed(&mut self, poll_task: PollTask, error: &Error) -> bool {
+        let (purpose, node) = subject(poll_task);
+        let text = convert::chain(error);
+        let is_total = matches!(error, Error::NoBroker { .. });
+        if is_total {
+            self.infer.lost(&text);
+        }
+        // Repeated failures are reported each time, because the screen shows their age.
+        let failure = Failure { at: system_time(), purpose, node, error: text, is_total };
+        self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
+    }
+}
+
+/// Returns the purpose of a poll, and its node if there is only one.
+fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
+    match poll_task {
+        PollTask::Quorum => (Purpose::Quorum, None),
+        PollTask::Once(_) | PollTask::Transactions | PollTask::Rebalances | PollTask::Hidden => {
+            (Purpose::Other, None)
+        }
+        // These report their failures as results.
+        PollTask::Throughput
+        | PollTask::EffectiveConfigs
+        | PollTask::Readers
+        | PollTask::TransactionList
+        | PollTask::Acls => (Purpose::Other, None),
+        PollTask::Pulse(id) => (Purpose::Broker(id), Some(id)),
+        PollTask::Shape => (Purpose::Brokers, None),
+        PollTask::Full => (Purpose::AllTopics, None),
+        PollTask::FocusTopics => (Purpose::ShownTopics, None),
+        PollTask::Ends => (Purpose::EndOffsets, None),
+        PollTask::Elr => (Purpose::Elr, None),
+        PollTask::Moves => (Purpose::Reassignments, None),
+        PollTask::Configs => (Purpose::Configs, None),
+        PollTask::GroupDetails | PollTask::OtherGroups => (Purpose::ShownGroups, None),
+        PollTask::GroupList => (Purpose::AllGroups, None),
+        PollTask::Disks(id) => (Purpose::LogDirs(id), Some(id)),
+    }
+}

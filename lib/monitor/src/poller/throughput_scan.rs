@@ -1,0 +1,265 @@
+//! Selects the topics that each poll for throughput measures, and derives their writes from two measurements. Pure.
+//!
+//! A poll covers a limited number of partitions. The displayed topics come first. The others are measured in turns, and
+//! only while the list is sorted or filtered by a measured column.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_wire::ids::{NodeId, TopicId};
+use kr_wire::time::Mono;
+
+use crate::poller::displayed::DisplayedContent;
+use crate::snapshot::throughput::{TopicMeasurement, Writes};
+use crate::snapshot::{Known, TopicColumns, TopicList, UnknownReason};
+
+/// Number of partitions after which a poll takes no further topic. Such a poll transfers about 400 KB.
+const PARTITIONS_PER_POLL: usize = 2_500;
+/// Minimum time between two measurements of a topic. Shorter ones give erratic rates.
+const SPAN_MIN: Duration = Duration::from_secs(1);
+/// Time for which a measurement is valid if one poll covers all topics.
+const VALID_FOR: Duration = Duration::from_secs(15);
+/// Additional time for each further poll of a round.
+const VALID_PER_POLL: Duration = Duration::from_secs(6);
+/// Time for which sizes are not requested after a denial, because brokers log each denial.
+const DENIED_FOR: Duration = Duration::from_secs(60);
+
+/// Log of a partition at its leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct LeaderLog {
+    pub(super) leader: NodeId,
+    pub(super) start: i64,
+    pub(super) end: i64,
+    pub(super) bytes: Known<u64>,
+}
+
+/// Logs of a topic in the order of its partitions; `None` for a partition without a leader.
+pub(super) type TopicLogs = Vec<Option<LeaderLog>>;
+
+/// Topics of one poll.
+#[derive(Debug, Default)]
+pub(super) struct ThroughputRequest {
+    pub(super) at: Mono,
+    /// Topics with the time for which their measurement will be valid.
+    pub(super) topics: Vec<(Arc<TopicColumns>, Duration)>,
+    /// Reason why sizes are not requested.
+    pub(super) sizes_denied: Option<UnknownReason>,
+}
+
+#[derive(Debug)]
+struct Baseline {
+    at: Mono,
+    valid_for: Duration,
+    id: Option<TopicId>,
+    logs: TopicLogs,
+}
+
+/// Previous measurements of topics.
+#[derive(Debug, Default)]
+pub(super) struct ThroughputScan {
+    baselines: BTreeMap<Arc<str>, Baseline>,
+    /// Time of each topic's last poll, even if it failed.
+    polled: BTreeMap<Arc<str>, Mono>,
+    sizes_denied: Option<(Mono, UnknownReason)>,
+}
+
+impl ThroughputScan {
+    /// Returns the topics of the next poll.
+    pub(super) fn next(
+        &mut self,
+        topics: &TopicList,
+        shown: &DisplayedContent,
+        now: Mono,
+    ) -> ThroughputRequest {
+        self.baselines.retain(|_, baseline| now < baseline.at + baseline.valid_for);
+        self.polled.retain(|name, _| topics.get(name).is_some());
+        self.sizes_denied.take_if(|(until, _)| *until <= now);
+        let displayed: Vec<_> = shown.measured.iter().filter_map(|name| topics.get(name)).collect();
+        let is_other =
+            |topic: &&Arc<TopicColumns>| shown.measures_all && !shown.measured.contains(&topic.name);
+        let others: Vec<_> = topics.iter().filter(is_other).collect();
+        let mut request = ThroughputRequest { at: now, ..ThroughputRequest::default() };
+        request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
+        for mut candidates in [displayed, others] {
+            let polls = candidates.iter().map(|topic| topic.len()).sum::<usize>() / PARTITIONS_PER_POLL;
+            let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(polls).unwrap_or(u32::MAX);
+            candidates.retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + SPAN_MIN <= now));
+            candidates.sort_by_cached_key(|topic| self.polled.get(&topic.name).copied());
+            let mut partitions = 0;
+            for topic in candidates {
+                if partitions >= PARTITIONS_PER_POLL {
+                    break;
+                }
+                partitions += topic.len();
+                request.topics.push((Arc::clone(topic), valid_for));
+            }
+        }
+        request
+    }
+
+    /// Processes the logs of the requested topics, which are in the same order.
+    pub(super) fn learn(
+        &mut self,
+        request: ThroughputRequest,
+        found: Vec<Known<TopicLogs>>,
+    ) -> Vec<TopicMeasurement> {
+        let at = request.at;
+        let mut sizes = found.iter().flatten().flatten().flatten().map(|log| &log.bytes);
+        if request.sizes_denied.is_none()
+            && let Some(Err(reason)) = sizes.find(|bytes| matches!(bytes, Err(UnknownReason::Denied(_))))
+        {
+            self.sizes_denied = Some((at + DENIED_FOR, reason.clone()));
+        }
+        let measure = |((topic, valid_for), logs): ((Arc<TopicColumns>, Duration), Known<TopicLogs>)| {
+            let name = Arc::clone(&topic.name);
+            self.polled.insert(Arc::clone(&name), at);
+            let logs = match logs {
+                Ok(logs) => logs,
+                Err(reason) => {
+                    return TopicMeasurement {
+                        topic: name,
+                        valid_for,
+                        records: Err(reason.clone()),
+                        size: None,
+                        writes: Err(reason),
+                    };
+                }
+            };
+            let before = self.baselines.get(&name).filter(|before| before.id == topic.id && before.at < at);
+            let writes = before.map(|before| writes(&before.logs, &logs, at - before.at));
+            let records = records(&logs);
+            let size =
+                logs.iter().try_fold(0_u64, |sum, log| sum.checked_add(*log.as_ref()?.bytes.as_ref().ok()?));
+            self.baselines.insert(Arc::clone(&name), Baseline { at, valid_for, id: topic.id, logs });
+            TopicMeasurement {
+                topic: name,
+                valid_for,
+                records,
+                size,
+                writes: writes.ok_or(UnknownReason::NotAsked),
+            }
+        };
+        request.topics.into_iter().zip(found).map(measure).collect()
+    }
+}
+
+fn records(logs: &TopicLogs) -> Known<i64> {
+    let counts = logs.iter().map(|log| log.as_ref().map(|log| log.end.saturating_sub(log.start).max(0)));
+    let sum = counts.into_iter().try_fold(0_i64, |sum, count| Some(sum.saturating_add(count?)));
+    sum.ok_or_else(|| UnknownReason::Unreachable("a partition has no leader".into()))
+}
+
+/// Returns the writes between two measurements. A partition without a leader accepts none.
+fn writes(before: &TopicLogs, now: &TopicLogs, span: Duration) -> Writes {
+    let mut sum = Writes { span, records: 0, bytes: Ok(0) };
+    for (before, now) in before.iter().zip(now) {
+        let (Some(before), Some(now)) = (before, now) else { continue };
+        let records = u64::try_from(now.end.saturating_sub(before.end)).unwrap_or(0);
+        sum.records = sum.records.saturating_add(records);
+        sum.bytes = sum.bytes.and_then(|sum| Ok(sum.saturating_add(bytes_written(before, now, records)?)));
+    }
+    sum
+}
+
+/// Returns the growth of a log. If retention, compaction or another leader changed its size as well, the result is an
+/// estimate from the average size of a record.
+fn bytes_written(before: &LeaderLog, now: &LeaderLog, records: u64) -> Known<u64> {
+    let size = now.bytes.clone()?;
+    let is_same_log = (before.leader, before.start) == (now.leader, now.start);
+    let growth =
+        before.bytes.as_ref().ok().filter(|_| is_same_log).and_then(|before| size.checked_sub(*before));
+    let estimate = || (size as f64 / now.end.saturating_sub(now.start).max(1) as f64 * records as f64) as u64;
+    Ok(growth.unwrap_or_else(estimate))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::snapshot::Partition;
+
+    fn at(seconds: u64) -> Mono {
+        Mono::default() + Duration::from_secs(seconds)
+    }
+
+    fn topics(names: &str, partitions: usize) -> TopicList {
+        let mut topics = TopicList::default();
+        for name in names.chars() {
+            let mut topic = TopicColumns::new(name.to_string(), None, false);
+            for _ in 0..partitions {
+                topic.push(Partition { leader: None, epoch: None, replicas: &[], isr: &[], offline: &[] });
+            }
+            topics.insert(Arc::new(topic));
+        }
+        topics
+    }
+
+    fn shown(names: &str, measures_all: bool) -> DisplayedContent {
+        let measured = names.chars().map(|name| name.to_string().into()).collect();
+        DisplayedContent { measured, measures_all, ..DisplayedContent::default() }
+    }
+
+    fn log(leader: i32, start: i64, end: i64, bytes: u64) -> Option<LeaderLog> {
+        Some(LeaderLog { leader: NodeId(leader), start, end, bytes: Ok(bytes) })
+    }
+
+    /// Returns the names of the topics in three polls.
+    fn rounds(shown: &DisplayedContent) -> [String; 3] {
+        let (topics, mut scan) = (topics("abcdef", PARTITIONS_PER_POLL / 2), ThroughputScan::default());
+        [0, 2, 4].map(|second| {
+            let request = scan.next(&topics, shown, at(second));
+            let found = vec![Err(UnknownReason::NotAsked); request.topics.len()];
+            scan.learn(request, found).iter().map(|found| &*found.topic).collect()
+        })
+    }
+
+    #[test]
+    fn only_displayed_topics_are_measured_unless_the_order_depends_on_all() {
+        assert_eq!(rounds(&shown("c", false)), ["c", "c", "c"]);
+        assert_eq!(rounds(&shown("abc", false)), ["ab", "ca", "ba"]);
+        assert_eq!(rounds(&shown("c", true)), ["cab", "cde", "cfa"]);
+    }
+
+    #[test]
+    fn writes_need_a_recent_earlier_measurement() {
+        let (topics, mut scan) = (topics("t", 1), ThroughputScan::default());
+        let mut measure = |second, end: i64| {
+            let request = scan.next(&topics, &shown("t", false), at(second));
+            let found = scan.learn(request, vec![Ok(vec![log(1, 5, end, end as u64 * 10)])]).remove(0);
+            (found.records, found.writes)
+        };
+        assert_eq!(measure(0, 10), (Ok(5), Err(UnknownReason::NotAsked)));
+        assert_eq!(
+            measure(2, 30),
+            (Ok(25), Ok(Writes { span: Duration::from_secs(2), records: 20, bytes: Ok(200) }))
+        );
+        assert_eq!(measure(60, 99), (Ok(94), Err(UnknownReason::NotAsked)));
+    }
+
+    #[test]
+    fn retention_compaction_and_elections_do_not_distort_the_bytes() {
+        let bytes = |now| writes(&vec![log(1, 0, 100, 1_000)], &vec![now], SPAN_MIN).bytes;
+        assert_eq!(bytes(log(1, 0, 110, 1_300)), Ok(300));
+        assert_eq!(bytes(log(1, 60, 110, 500)), Ok(100), "retention");
+        assert_eq!(bytes(log(1, 0, 100, 200)), Ok(0), "compaction");
+        assert_eq!(bytes(log(2, 0, 100, 9_000)), Ok(0), "the new leader has not compacted its log");
+    }
+
+    #[test]
+    fn offline_partition_leaves_the_rate_known_and_the_count_unknown() {
+        let now = vec![log(1, 0, 7, 70), None];
+        assert_eq!(writes(&vec![log(1, 0, 0, 0), log(2, 0, 5, 50)], &now, SPAN_MIN).records, 7);
+        assert!(records(&now).is_err());
+    }
+
+    #[test]
+    fn denied_sizes_are_not_requested_for_a_while() {
+        let (topics, mut scan) = (topics("t", 1), ThroughputScan::default());
+        let denied = UnknownReason::Denied("no right".into());
+        let request = scan.next(&topics, &shown("t", false), at(0));
+        let log = LeaderLog { leader: NodeId(1), start: 0, end: 0, bytes: Err(denied.clone()) };
+        scan.learn(request, vec![Ok(vec![Some(log)])]);
+        assert_eq!(scan.next(&topics, &shown("t", false), at(59)).sizes_denied, Some(denied));
+        assert_eq!(scan.next(&topics, &shown("t", false), at(60)).sizes_denied, None);
+    }
+}

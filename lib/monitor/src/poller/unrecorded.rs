@@ -1,0 +1,98 @@
+//! Requests of the polls that recordings do not contain: the readers and configs of a topic, transactional ids, and
+//! ACLs. A failure is part of the result, so that a page never shows an unknown list as empty.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use kr_client::admin::{
+    AclFilter, ConfigEntry, ConfigSource, ConfigTarget, Listing, TransactionFilter, is_open_transaction,
+};
+use kr_client::{Client, ErrorCode};
+use kr_wire::ids::NodeId;
+
+use super::convert;
+use crate::snapshot::unrecorded::{AclList, EffectiveConfig, EffectiveConfigs, Readers, TransactionList};
+use crate::snapshot::{Broker, Known, UnknownReason};
+
+/// Maximum number of transactional ids that a poll describes.
+const DESCRIBED_MAX: usize = 2_000;
+
+/// Returns the groups of all topics. Brokers that are `silent` are not asked.
+pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Readers {
+    let (listed, gap) = super::diagnosis::listed_groups(client, brokers, silent).await;
+    let subscriptions = client.subscriptions(&listed).await;
+    let types = subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
+    let offsets = client.offsets_of_groups(&types).await;
+    let mut readers = Readers { gap, ..Readers::default() };
+    for (id, subscription) in &subscriptions {
+        let assigned = subscription.assigned.iter().map(|partition| &partition.topic);
+        let mut topics: BTreeSet<&Arc<str>> = subscription.topics.iter().chain(assigned).collect();
+        match offsets.get(id) {
+            Some(Ok(offsets)) => topics.extend(offsets.keys().map(|partition| &partition.topic)),
+            Some(Err(error)) if readers.gap.is_none() => readers.gap = Some(convert::gap(error)),
+            _ => {}
+        }
+        let id: Arc<str> = id.as_str().into();
+        for topic in topics {
+            readers.by_topic.entry(Arc::clone(topic)).or_default().push(Arc::clone(&id));
+        }
+    }
+    readers
+}
+
+/// Returns all configs of a topic.
+pub async fn configs(client: &Client, topic: Arc<str>) -> EffectiveConfigs {
+    let config = |entry: ConfigEntry| EffectiveConfig {
+        name: entry.name.into(),
+        value: entry.value.filter(|_| !entry.is_sensitive).map(Arc::from),
+        source: entry.source,
+    };
+    let configs = match client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await {
+        Ok(mut entries) => {
+            entries.sort_by_key(|entry| entry.source != ConfigSource::Topic);
+            Ok(entries.into_iter().map(config).collect())
+        }
+        Err(error) => Err(convert::gap(&error)),
+    };
+    EffectiveConfigs { topic, configs }
+}
+
+/// Returns all transactional ids. The `selected` one is described even if the list is long.
+pub async fn transactions(client: &Client, selected: Option<&str>) -> Known<TransactionList> {
+    let brokers = client.view().brokers().count();
+    let listed = client.list_transactions(&TransactionFilter::default()).await;
+    let listed = listed.map_err(|error| convert::gap(&error))?;
+    if let Some((_, error)) = listed.failures.first().filter(|_| listed.failures.len() >= brokers) {
+        return Err(convert::gap(error));
+    }
+    let mut wanted: Vec<_> = listed.transactions.iter().collect();
+    wanted.sort_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
+    wanted.truncate(DESCRIBED_MAX);
+    let (described, undescribed) = client.describe_listed_transactions(&wanted).await;
+    let hidden = client.hidden(Listing::TransactionalIds).await;
+    let gap = match (listed.failures.first(), hidden, undescribed.first()) {
+        (Some((_, error)), ..) => {
+            Some(format!("transactional ids may be missing: {}", convert::chain(error)))
+        }
+        (_, Some(hidden), _) => Some(hidden.to_string()),
+        (.., Some((_, error))) => Some(format!("details are missing: {}", convert::chain(error))),
+        _ => None,
+    };
+    Ok(TransactionList { listed: listed.transactions, described, gap: gap.map(Arc::from) })
+}
+
+/// Returns all ACLs.
+pub async fn acls(client: &Client) -> Known<AclList> {
+    match client.list_acls(&AclFilter::default()).await {
+        Ok(acls) => {
+            let not_enforced = client.why_acls_are_not_enforced().await;
+            Ok(AclList { acls: acls.into_iter().map(Arc::new).collect(), not_enforced })
+        }
+        Err(error) if error.code() == Some(ErrorCode::SECURITY_DISABLED) => Err(UnknownReason::Unsupported(
+            "the cluster has no authorizer, so every user may do everything; ACLs require authorizer.class.name on \
+             the brokers"
+                .into(),
+        )),
+        Err(error) => Err(convert::gap(&error)),
+    }
+}

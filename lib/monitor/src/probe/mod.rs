@@ -1,0 +1,289 @@
+//! Probe of the Lab: writes a small load with acks=all and reads it back, to measure the effect of faults on clients.
+//!
+//! Each record contains its number within the partition. [`ledger`] finds lost, duplicated and reordered records, and
+//! [`pulse`] measures pauses. The probe does not block the screen. Its topic is not deleted, but retains records for
+//! only ten minutes.
+
+pub mod ledger;
+pub mod pulse;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use kr_client::admin::{NewTopic, TopicPartition};
+use kr_client::produce::Ack;
+use kr_client::safety::{Guard, Operation};
+use kr_client::{
+    Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, NewRecord, OffsetRange, Options, Producer,
+    ProducerOptions, StartAt,
+};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::PartitionId;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{MissedTickBehavior, interval, sleep};
+
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::lab::report::{Counts, Report};
+use crate::poller::convert::chain;
+use ledger::Ledger;
+use pulse::ActivityTimeline;
+
+/// Name of the probe's topic.
+pub const TOPIC: &str = "kr-lab-probe";
+/// Number of its partitions. A fault should affect some of them but not all.
+const PARTITIONS: i32 = 3;
+/// Interval between two records; 100 records per second.
+const PACE: Duration = Duration::from_millis(10);
+/// Maximum number of unacknowledged records. Sending pauses when it is reached.
+const IN_FLIGHT: usize = 2_000;
+/// Number of latencies from which the percentiles are computed.
+const LATENCIES: usize = 1_000;
+/// Interval between reports.
+const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+/// Request timeout, after which an unresponsive broker is given up.
+const REQUEST_WAIT: Duration = Duration::from_secs(1);
+
+/// Runs the probe and reports its results until the sender of `ended` is dropped. Blocks the calling thread.
+pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::Sender<ClusterUpdate>) {
+    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            let error = format!("cannot start the probe: {error}");
+            let report = Report { as_of: system_time(), error: Some(error.into()), ..Report::default() };
+            // Sending fails only if the terminal UI has ended.
+            let _ = sender.blocking_send(ClusterUpdate::Probe(Box::new(report)));
+            return;
+        }
+    };
+    runtime.block_on(async {
+        tokio::select! {
+            _ = ended => {}
+            () = run(options, sender) => {}
+        }
+    });
+}
+
+async fn run(options: Options, sender: mpsc::Sender<ClusterUpdate>) {
+    let mut report = Report::default();
+    loop {
+        let error = match Probe::start(&options).await {
+            Ok(mut probe) => probe.run(&sender).await,
+            Err(error) => error,
+        };
+        report = Report { as_of: system_time(), error: Some(chain(&error)), ..report };
+        if sender.send(ClusterUpdate::Probe(Box::new(report.clone()))).await.is_err() {
+            return;
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+}
+
+/// Record with the result of its delivery.
+struct DeliveryResult {
+    partition: usize,
+    number: u64,
+    sent: Instant,
+    outcome: Result<Ack, Arc<Error>>,
+}
+
+struct Probe {
+    producer: Producer,
+    reader: Client,
+    consumer: Consumer,
+    ledgers: Vec<Ledger>,
+    /// Next record number of each partition.
+    numbers: Vec<u64>,
+    turn: usize,
+    in_flight: usize,
+    deliveries: (mpsc::UnboundedSender<DeliveryResult>, mpsc::UnboundedReceiver<DeliveryResult>),
+    latencies: VecDeque<Duration>,
+    writes: ActivityTimeline,
+    reads: ActivityTimeline,
+    error: Option<Arc<str>>,
+}
+
+impl Probe {
+    async fn start(options: &Options) -> Result<Self, Error> {
+        // Allow the probe only the changes that it needs.
+        let guard = Guard::strict(options.guard.read_only);
+        guard.consent(Operation::TOPIC_CREATE);
+        guard.consent(Operation::PRODUCE);
+        let options = Options {
+            client_id: "kr-lab-probe".to_owned(),
+            request_timeout: REQUEST_WAIT,
+            connect_timeout: REQUEST_WAIT,
+            retry_backoff: Duration::from_millis(20),
+            retry_backoff_max: Duration::from_millis(200),
+            guard: Arc::new(guard),
+            tap: None,
+            ..options.clone()
+        };
+        let writer = Client::connect(options.clone()).await?;
+        let reader = Client::connect(options).await?;
+        let topic = NewTopic {
+            name: TOPIC.to_owned(),
+            partitions: Some(PARTITIONS),
+            replication_factor: None,
+            assignments: Vec::new(),
+            configs: BTreeMap::from([("retention.ms".to_owned(), "600000".to_owned())]),
+        };
+        for (_, created) in writer.create_topics(&[topic], false).await? {
+            match created {
+                Err(error) if error.code() != Some(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(error),
+                _ => {}
+            }
+        }
+        let mut consumer = Consumer::new(&reader, ConsumerOptions::default());
+        let partitions = (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest));
+        let spans =
+            reader.spans(&partitions.collect::<Vec<_>>(), false, IsolationLevel::ReadUncommitted).await?;
+        let mut ledgers = vec![Ledger::default(); PARTITIONS as usize];
+        for span in &spans {
+            ledgers[span.topic_partition.partition.0 as usize].passed(span.from);
+        }
+        consumer.assign(spans);
+        Ok(Self {
+            producer: Producer::new(&writer, ProducerOptions::default()),
+            reader,
+            consumer,
+            // The numbers start above those of earlier probes, whose remaining records are ignored.
+            numbers: vec![u64::try_from(system_time().0).unwrap_or(0) * 1_000; ledgers.len()],
+            ledgers,
+            turn: 0,
+            in_flight: 0,
+            deliveries: mpsc::unbounded_channel(),
+            latencies: VecDeque::new(),
+            writes: ActivityTimeline::default(),
+            reads: ActivityTimeline::default(),
+            error: None,
+        })
+    }
+
+    /// Runs until sending fails or the receiver of the reports is dropped.
+    async fn run(&mut self, sender: &mpsc::Sender<ClusterUpdate>) -> Error {
+        let mut pace = interval(PACE);
+        pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut report_timer = interval(REPORT_INTERVAL);
+        report_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        loop {
+            tokio::select! {
+                _ = pace.tick() => if self.in_flight < IN_FLIGHT && let Err(error) = self.send().await {
+                    return error;
+                },
+                Some(delivery) = self.deliveries.1.recv() => self.learn(delivery),
+                chunk = self.consumer.next() => match chunk {
+                    Ok(Some(chunk)) => self.read(&chunk),
+                    Ok(None) => {}
+                    Err(error) => self.read_again(&error).await,
+                },
+                _ = report_timer.tick() => if sender.send(ClusterUpdate::Probe(Box::new(self.report()))).await.is_err() {
+                    return Error::Closed("the screen");
+                },
+            }
+        }
+    }
+
+    async fn send(&mut self) -> Result<(), Error> {
+        let partition = self.turn % self.numbers.len();
+        self.turn += 1;
+        let number = self.numbers[partition];
+        let record = NewRecord {
+            topic: TOPIC.into(),
+            partition: Some(PartitionId(partition as i32)),
+            value: Some(Bytes::from(number.to_string())),
+            ..NewRecord::default()
+        };
+        let delivery = self.producer.send(record).await?;
+        self.numbers[partition] += 1;
+        self.ledgers[partition].sent();
+        self.in_flight += 1;
+        let (deliveries, sent) = (self.deliveries.0.clone(), Instant::now());
+        tokio::spawn(async move {
+            let outcome = delivery.await;
+            // Sending fails only if the probe has ended.
+            let _ = deliveries.send(DeliveryResult { partition, number, sent, outcome });
+        });
+        Ok(())
+    }
+
+    fn learn(&mut self, delivery: DeliveryResult) {
+        self.in_flight -= 1;
+        let ledger = &mut self.ledgers[delivery.partition];
+        match delivery.outcome {
+            Ok(ack) => {
+                ledger.acknowledged(delivery.number, ack.offset);
+                self.writes.beat(system_time());
+                self.latencies.push_back(delivery.sent.elapsed());
+                if self.latencies.len() > LATENCIES {
+                    self.latencies.pop_front();
+                }
+            }
+            Err(error) => {
+                ledger.failed();
+                self.error = Some(chain(&error));
+            }
+        }
+    }
+
+    fn read(&mut self, chunk: &Chunk) {
+        let Some(ledger) = self.ledgers.get_mut(chunk.topic_partition.partition.0 as usize) else { return };
+        match chunk.to_records() {
+            Ok(records) => {
+                for record in records {
+                    let text = record.value.as_deref().and_then(|value| std::str::from_utf8(value).ok());
+                    if let Some(number) = text.and_then(|text| text.parse().ok()) {
+                        ledger.read(number);
+                        self.reads.beat(system_time());
+                    }
+                }
+            }
+            Err(error) => self.error = Some(chain(&error)),
+        }
+        ledger.passed(chunk.next);
+    }
+
+    /// Continues reading at the same offset. If the log was truncated below it, as after an unclean election, continues
+    /// at the end.
+    async fn read_again(&mut self, error: &Error) {
+        self.error = Some(chain(error));
+        sleep(REQUEST_WAIT / 5).await;
+        let partitions: Vec<_> =
+            (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest)).collect();
+        let ends = self.reader.spans(&partitions, false, IsolationLevel::ReadUncommitted).await;
+        let ends = ends.unwrap_or_default();
+        let span = |(partition, ledger): (usize, &Ledger)| {
+            let topic_partition = topic_partition(partition as i32);
+            let end = ends.iter().find(|span| span.topic_partition == topic_partition).map(|span| span.from);
+            let from = end.map_or(ledger.position(), |end| end.min(ledger.position()));
+            OffsetRange { topic_partition, from, until: None }
+        };
+        let spans = self.ledgers.iter().enumerate().map(span).collect();
+        self.consumer = Consumer::new(&self.reader, ConsumerOptions::default());
+        self.consumer.assign(spans);
+    }
+
+    fn report(&self) -> Report {
+        let now = system_time();
+        let mut sorted: Vec<Duration> = self.latencies.iter().copied().collect();
+        sorted.sort_unstable();
+        let at = |percent: usize| sorted.get(sorted.len() * percent / 100).copied();
+        Report {
+            as_of: now,
+            counts: self.ledgers.iter().map(Ledger::counts).fold(Counts::default(), |sum, one| sum + one),
+            median: at(50),
+            p99: at(99),
+            write_pauses: self.writes.pauses(now),
+            longest_write: self.writes.longest(now),
+            longest_read: self.reads.longest(now),
+            per_second: self.writes.per_second(now),
+            error: self.error.clone(),
+        }
+    }
+}
+
+fn topic_partition(partition: i32) -> TopicPartition {
+    TopicPartition::new(TOPIC, PartitionId(partition))
+}

@@ -1,0 +1,177 @@
+//! Details of groups over time, and the facts about a group that several responses report. Lists, pages and
+//! alarms take them from here, so that they agree.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::admin::TotalLag;
+use kr_client::health::{Since, StuckRebalance};
+use serde::{Deserialize, Serialize};
+
+use super::{ClusterState, ENDS_MAX, bound};
+use crate::snapshot::{Group, GroupDetail, GroupOffset, GroupReport, ObservedValue, Time, UnknownReason};
+use crate::state::age::DETAILS_CURRENT;
+use crate::state::samples::Samples;
+
+/// Minimum time between two samples. Groups are polled again whenever the screen scrolls.
+pub const SAMPLE_INTERVAL: Duration = Duration::from_secs(3);
+
+/// Details of a group with its lag over time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupTrack {
+    /// Latest response.
+    pub latest: ObservedValue<GroupDetail>,
+    /// Lag in records over time.
+    pub lag: Samples,
+    /// Sum of the log end offsets over time, for the write rate.
+    pub ends: Samples,
+    /// Judgement of the latest response. Recordings store it after a base frame.
+    #[serde(skip)]
+    pub analysis: GroupAnalysis,
+}
+
+/// Report about a group with its time lag over time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupAnalysis {
+    /// Latest report; absent if the offsets are unknown, and in recordings of earlier releases.
+    pub report: Option<Arc<GroupReport>>,
+    /// Age of the oldest unread record in milliseconds, over time.
+    pub behind: Samples,
+}
+
+impl GroupTrack {
+    /// Returns the latest report.
+    pub fn report(&self) -> Option<&GroupReport> {
+        self.analysis.report.as_deref()
+    }
+
+    /// Returns the lag in all partitions according to the latest response.
+    pub fn total(&self) -> TotalLag {
+        match self.report() {
+            Some(report) => report.partitions.iter().map(|partition| partition.lag).collect(),
+            None => self.latest.value.offsets.iter().flatten().map(GroupOffset::unread).collect(),
+        }
+    }
+
+    /// Returns the time at which the oldest unread record was written, or the time of the response if there is none.
+    pub fn unread_since(&self) -> Option<Since> {
+        let partitions = &self.report()?.partitions;
+        let none = Since { at_ms: self.latest.as_of.0, is_exact: true };
+        let known = partitions.iter().filter(|partition| partition.lag.is_some());
+        let oldest = Since::earliest(known.map(|partition| partition.unread_since.unwrap_or(none)))?;
+        Some(Since { is_exact: oldest.is_exact && self.total().exact().is_some(), ..oldest })
+    }
+
+    /// Adds the samples of the latest response.
+    fn sample(&mut self) {
+        let now = self.latest.as_of;
+        if self.ends.points.back().is_some_and(|(last, _)| now.since(*last) < SAMPLE_INTERVAL) {
+            return;
+        }
+        if let Some(total) = self.total().exact() {
+            self.lag.push(now, total);
+        }
+        if let Some(since) = self.unread_since().filter(|since| since.is_exact) {
+            self.analysis.behind.push(now, (now.0 - since.at_ms).max(0));
+        }
+        if let Ok(offsets) = &self.latest.value.offsets {
+            let ends = offsets.iter().filter_map(|offset| offset.end.as_ref().ok());
+            self.ends.push(now, ends.map(|end| end.0).fold(0, i64::saturating_add));
+        }
+    }
+}
+
+impl ClusterState {
+    /// Returns the details of a group, unless they are outdated.
+    pub fn group_track(&self, id: &str) -> Option<&GroupTrack> {
+        self.group_details.get(id).filter(|_| self.group_age(id).is_none())
+    }
+
+    /// Returns the entry of a group in the list.
+    pub fn listed_group(&self, id: &str) -> Option<&Group> {
+        let groups = &self.groups.as_ref()?.value.0;
+        groups.binary_search_by(|group| (*group.id).cmp(id)).ok().map(|index| &groups[index])
+    }
+
+    /// Returns the state of a group: that of its current details, which its page shows, or else that in the list.
+    pub fn group_state(&self, id: &str) -> Option<&str> {
+        let described = self.group_track(id).map(|track| &*track.latest.value.state);
+        described.or_else(|| self.listed_group(id)?.state.as_deref())
+    }
+
+    /// Returns the rebalance of a group if it is stuck, according to its report or to the search through all groups.
+    pub fn stuck_rebalance(&self, id: &str) -> Option<&StuckRebalance> {
+        let reported = self.group_track(id).and_then(|track| track.report()?.stuck.as_ref());
+        reported.or_else(|| self.diagnosis.rebalances.found.iter().find(|stuck| stuck.group == id))
+    }
+
+    /// Returns the ids of all groups with a stuck rebalance. An id may occur twice.
+    pub fn stuck_groups(&self) -> impl Iterator<Item = &str> {
+        let has_stuck_report =
+            |track: &GroupTrack| track.report().is_some_and(|report| report.stuck.is_some());
+        let reported = self.group_details.iter().filter(move |(_, track)| has_stuck_report(track));
+        let reported = reported.map(|(id, _)| &**id).filter(|id| self.group_track(id).is_some());
+        reported.chain(self.diagnosis.rebalances.found.iter().map(|stuck| stuck.group.as_str()))
+    }
+
+    pub(super) fn observe_group_list(&mut self, mut seen: ObservedValue<(Vec<Group>, Vec<UnknownReason>)>) {
+        seen.value.0.sort_by(|a, b| a.id.cmp(&b.id));
+        for group in &seen.value.0 {
+            group.state.iter().for_each(|state| self.end_stuck_rebalance(&group.id, state));
+        }
+        self.groups = Some(seen);
+    }
+
+    pub(super) fn observe_groups(&mut self, seen: ObservedValue<Vec<(GroupDetail, Option<GroupReport>)>>) {
+        for (detail, report) in seen.value {
+            let id = detail.id.clone();
+            self.end_stuck_rebalance(&id, &detail.state);
+            if self.diagnosis.undescribed.contains_key(&id) {
+                self.diagnosis.undescribed.remove(&id);
+            }
+            // Samples from an earlier visit say nothing about the present trend.
+            let is_recent = |track: &GroupTrack| seen.as_of.since(track.latest.as_of) < DETAILS_CURRENT;
+            let before = self.group_details.remove(&id).filter(is_recent);
+            let (lag, ends, behind) =
+                before.map(|track| (track.lag, track.ends, track.analysis.behind)).unwrap_or_default();
+            let analysis = GroupAnalysis { report: report.map(Arc::new), behind };
+            let latest = ObservedValue::new(detail, seen.as_of, seen.source);
+            let mut track = GroupTrack { latest, lag, ends, analysis };
+            track.sample();
+            self.group_details.insert(id, track);
+        }
+        bound(&mut self.group_details, ENDS_MAX, |track| track.latest.as_of);
+    }
+
+    /// Records why groups could not be described. The reason stays until a group is described again.
+    pub(super) fn observe_undescribed(&mut self, groups: Vec<(Arc<str>, UnknownReason)>) {
+        if !groups.is_empty() {
+            self.diagnosis.undescribed.extend(groups);
+            bound(&mut self.diagnosis.undescribed, ENDS_MAX, |_| Time::default());
+        }
+    }
+
+    /// Removes the finding of the search if a newer response shows that the rebalance has moved on.
+    fn end_stuck_rebalance(&mut self, id: &str, state: &str) {
+        let is_over = |stuck: &StuckRebalance| stuck.group == id && stuck.state != state;
+        if self.diagnosis.rebalances.found.iter().any(is_over) {
+            self.diagnosis.rebalances.found.retain(|stuck| !is_over(stuck));
+        }
+    }
+
+    /// Returns the analyses of all groups that have one, for a recording.
+    pub fn group_analyses(&self) -> Vec<(Arc<str>, GroupAnalysis)> {
+        let tracks =
+            self.group_details.iter().filter(|(_, track)| track.analysis != GroupAnalysis::default());
+        tracks.map(|(id, track)| (id.clone(), track.analysis.clone())).collect()
+    }
+
+    /// Restores the result of [`Self::group_analyses`].
+    pub fn restore_group_analyses(&mut self, analyses: Vec<(Arc<str>, GroupAnalysis)>) {
+        for (id, analysis) in analyses {
+            if let Some(track) = self.group_details.get_mut(&id) {
+                track.analysis = analysis;
+            }
+        }
+    }
+}

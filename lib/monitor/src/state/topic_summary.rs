@@ -1,0 +1,328 @@
+//! Totals of a topic's partitions. They are kept until the topic changes. If three of 100,000 partitions changed, at
+//! most three topics are counted again.
+//!
+//! ```text
+//!  topics   a b c' d        c has changed
+//!  summaries  a b c  d  ──►   a, b and d are kept, c' is counted, c is subtracted from its brokers
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use kr_wire::ids::{NodeId, PartitionId};
+use serde::{Deserialize, Serialize};
+
+use super::health::{Counts, Criteria, Health, MinIsr};
+use super::partition_columns::PartitionColumns;
+use crate::snapshot::{OngoingReassignment, Partition, Source, Time, TopicColumns};
+
+/// Criteria for the health of a topic's partitions besides their own state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TopicCriteria {
+    /// `min.insync.replicas` of the topic, if known.
+    pub min_isr: Option<MinIsr>,
+    /// Partitions that are being reassigned, in order; `None` if there are none, as for most topics.
+    pub reassignments: Option<Arc<[OngoingReassignment]>>,
+}
+
+impl TopicCriteria {
+    /// Returns the criteria for one partition.
+    pub fn of(&self, number: PartitionId) -> Criteria<'_> {
+        let reassignments = self.reassignments.as_deref().unwrap_or_default();
+        let found = reassignments.binary_search_by_key(&number, |moving| moving.topic_partition.partition);
+        Criteria { min_isr: self.min_isr, reassignment: found.ok().map(|index| &reassignments[index]) }
+    }
+}
+
+/// Totals of the partitions of one topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TopicSummary {
+    /// Topic from which the totals were computed.
+    of: Arc<TopicColumns>,
+    /// Criteria that the counts are based on.
+    pub criteria: TopicCriteria,
+    /// Number of partitions in each state.
+    pub counts: Counts,
+    /// Partitions that are not [`Health::Well`], in order.
+    unwell: Option<Arc<[(PartitionId, Health)]>>,
+}
+
+impl TopicSummary {
+    /// Computes the totals of a topic.
+    pub fn of(topic: &Arc<TopicColumns>, criteria: TopicCriteria) -> Self {
+        let mut counts = Counts::default();
+        let mut unwell = Vec::new();
+        for (number, partition) in topic.partitions() {
+            let criteria = criteria.of(number);
+            counts.add(&partition, &criteria);
+            let health = Health::of(&partition, &criteria);
+            if health != Health::Well {
+                unwell.push((number, health));
+            }
+        }
+        let unwell = (!unwell.is_empty()).then(|| unwell.into());
+        Self { of: Arc::clone(topic), criteria, counts, unwell }
+    }
+
+    /// Returns true if the totals were computed from this topic.
+    pub fn is_of(&self, topic: &Arc<TopicColumns>) -> bool {
+        Arc::ptr_eq(&self.of, topic)
+    }
+
+    /// Returns the topic from which the totals were computed.
+    pub fn topic(&self) -> &Arc<TopicColumns> {
+        &self.of
+    }
+
+    /// Returns the name of the topic.
+    pub fn name(&self) -> &Arc<str> {
+        &self.of.name
+    }
+
+    /// Returns the effective `min.insync.replicas` of the first partition, if known.
+    pub fn min_isr(&self) -> Option<i32> {
+        let replicas = self.of.partitions().next().map_or(usize::MAX, |(_, first)| first.replicas.len());
+        self.criteria.min_isr.map(|min| min.of(replicas))
+    }
+
+    /// Computes the totals again with other criteria, and updates `loads`.
+    pub fn recount_topic(&mut self, criteria: TopicCriteria, loads: &mut BTreeMap<NodeId, BrokerLoad>) {
+        self.load(loads, -1);
+        *self = Self::of(&self.of, criteria);
+        self.load(loads, 1);
+    }
+
+    /// Returns the partitions that are not [`Health::Well`], in order.
+    pub fn unhealthy(&self) -> &[(PartitionId, Health)] {
+        self.unwell.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the state of a partition.
+    pub fn health(&self, number: PartitionId) -> Health {
+        let unwell = self.unhealthy();
+        unwell.binary_search_by_key(&number, |(number, _)| *number).map_or(Health::Well, |at| unwell[at].1)
+    }
+
+    /// Returns the state of the partition with the worst health.
+    pub fn worst(&self) -> Health {
+        self.unhealthy().iter().map(|(_, health)| *health).max().unwrap_or(Health::Well)
+    }
+
+    /// Adds the partitions to the loads of their brokers, or subtracts them if `by` is -1.
+    fn load(&self, loads: &mut BTreeMap<NodeId, BrokerLoad>, by: i64) {
+        for (number, partition) in self.of.partitions() {
+            BrokerLoad::put(loads, &partition, &self.criteria.of(number), by);
+        }
+    }
+}
+
+/// Returns the summaries and columns of `topics`. Those of unchanged topics are copied from the previous ones; only
+/// changed topics are counted. Updates `loads` as well.
+pub fn update_summaries(
+    known: &[TopicSummary],
+    laid_out: &PartitionColumns,
+    topics: &[TopicEntry],
+    criteria: impl Fn(&TopicColumns) -> TopicCriteria,
+    loads: &mut BTreeMap<NodeId, BrokerLoad>,
+) -> (Vec<TopicSummary>, PartitionColumns) {
+    let mut known = known.iter().enumerate().peekable();
+    let (mut summaries, mut partition_columns) =
+        (Vec::with_capacity(topics.len()), PartitionColumns::default());
+    for TopicEntry { columns, .. } in topics {
+        let is_gone = |summary: &TopicSummary| !summary.is_of(columns) && summary.of.name < columns.name;
+        while let Some((_, gone)) = known.next_if(|(_, summary)| is_gone(summary)) {
+            gone.load(loads, -1);
+        }
+        let before = known.next_if(|(_, summary)| summary.is_of(columns) || summary.of.name == columns.name);
+        let summary = match before {
+            Some((index, summary)) if summary.is_of(columns) => {
+                partition_columns.add_known(laid_out, index);
+                summary.clone()
+            }
+            before => {
+                if let Some((_, before)) = before {
+                    before.load(loads, -1);
+                }
+                partition_columns.add(columns);
+                let summary = TopicSummary::of(columns, criteria(columns));
+                summary.load(loads, 1);
+                summary
+            }
+        };
+        summaries.push(summary);
+    }
+    known.for_each(|(_, gone)| gone.load(loads, -1));
+    loads.retain(|_, load| *load != BrokerLoad::default());
+    (summaries, partition_columns)
+}
+
+/// Number of leaders and replicas on a broker.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct BrokerLoad {
+    /// Partitions that the broker leads.
+    pub leads: i64,
+    /// Replicas on the broker.
+    pub replicas: i64,
+    /// Replicas that are not in the ISR, except those that a reassignment adds.
+    pub lagging: i64,
+    /// Partitions whose preferred leader is the broker.
+    pub preferred: i64,
+    /// Partitions it leads as the only in-sync replica. They go offline if the broker fails.
+    pub alone: i64,
+    /// Partitions with exactly `min.insync.replicas` in-sync replicas, including this broker. If it fails, they reject
+    /// writes with acks=all.
+    pub at_min: i64,
+    /// Partitions for which the broker is in sync and the minimum is unknown.
+    pub unknown_min: i64,
+}
+
+impl BrokerLoad {
+    /// Adds a partition to the counts of its brokers, or removes it if `by` is -1.
+    pub fn put(
+        loads: &mut BTreeMap<NodeId, Self>,
+        partition: &Partition<'_>,
+        criteria: &Criteria<'_>,
+        by: i64,
+    ) {
+        if let Some(leader) = partition.leader {
+            loads.entry(leader).or_default().leads += by;
+        }
+        if let Some(first) = partition.replicas.first() {
+            loads.entry(*first).or_default().preferred += by;
+        }
+        for replica in partition.replicas {
+            loads.entry(*replica).or_default().replicas += by;
+        }
+        let replication = criteria.replication(partition);
+        for replica in replication.missing() {
+            loads.entry(replica).or_default().lagging += by;
+        }
+        let in_sync = partition.isr.len();
+        let is_at_min = partition.leader.is_some() && replication.is_at_min(criteria.min_isr) == Some(true);
+        for replica in partition.isr {
+            let load = loads.entry(*replica).or_default();
+            load.alone += if in_sync == 1 && partition.leader == Some(*replica) { by } else { 0 };
+            load.at_min += if is_at_min { by } else { 0 };
+            load.unknown_min += if criteria.min_isr.is_none() { by } else { 0 };
+        }
+    }
+}
+
+/// Topic with the time at which it was observed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TopicEntry {
+    /// Partitions.
+    pub columns: Arc<TopicColumns>,
+    /// Time of the observation.
+    pub as_of: Time,
+    /// Source of the observation.
+    pub source: Source,
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_client::admin::TopicPartition;
+    use kr_wire::ids::LeaderEpoch;
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::snapshot::{Observation, ObservedValue, Partition, Source, Time, TopicConfig, Topics};
+    use crate::state::ClusterState;
+
+    fn topic(name: u8, parts: &[(i32, Vec<i32>)]) -> Arc<TopicColumns> {
+        let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
+        let mut columns = TopicColumns::new(format!("t{name}"), None, false);
+        for (leader, isr) in parts {
+            columns.push(Partition {
+                leader: Some(NodeId(*leader)),
+                epoch: Some(LeaderEpoch(1)),
+                replicas: &nodes(&[1, 2, 3]),
+                isr: &nodes(isr),
+                offline: &[],
+            });
+        }
+        Arc::new(columns)
+    }
+
+    /// Observation of all topics, of one topic, or of the minimum of one.
+    #[derive(Clone, Debug)]
+    enum Step {
+        All(BTreeMap<u8, Vec<(i32, Vec<i32>)>>),
+        One(u8, Vec<(i32, Vec<i32>)>),
+        Gone(u8),
+        Minimum(u8, i32),
+        /// Partitions of a topic to which broker 3 is being added.
+        Reassigned(u8, Vec<i32>),
+    }
+
+    fn step() -> impl Strategy<Value = Step> {
+        let part = || (0..4, proptest::sample::subsequence(vec![1, 2, 3], 0..=3));
+        let parts = move || proptest::collection::vec(part(), 0..4);
+        prop_oneof![
+            proptest::collection::btree_map(0_u8..5, parts(), 0..5).prop_map(Step::All),
+            (0_u8..5, parts()).prop_map(|(name, parts)| Step::One(name, parts)),
+            (0_u8..5).prop_map(Step::Gone),
+            (0_u8..5, 1..4).prop_map(|(name, min)| Step::Minimum(name, min)),
+            (0_u8..5, proptest::sample::subsequence(vec![0, 1, 2], 0..=3))
+                .prop_map(|(name, partitions)| Step::Reassigned(name, partitions)),
+        ]
+    }
+
+    fn observation(step: &Step) -> Observation {
+        let topics = |is_complete, topics, gone| {
+            Observation::Topics(ObservedValue::new(
+                Topics { is_complete, topics, gone },
+                Time(1),
+                Source::Metadata,
+            ))
+        };
+        match step {
+            Step::All(all) => {
+                topics(true, all.iter().map(|(name, parts)| topic(*name, parts)).collect(), vec![])
+            }
+            Step::One(name, parts) => topics(false, vec![topic(*name, parts)], vec![]),
+            Step::Gone(name) => topics(false, vec![], vec![format!("t{name}").into()]),
+            Step::Minimum(name, min) => {
+                let told =
+                    TopicConfig { topic: format!("t{name}").into(), min_isr: Ok(*min), overrides: vec![] };
+                Observation::Configs(ObservedValue::new(vec![told], Time(1), Source::Configs))
+            }
+            Step::Reassigned(name, partitions) => {
+                let moving = |number: &i32| OngoingReassignment {
+                    topic_partition: TopicPartition::new(format!("t{name}"), PartitionId(*number)),
+                    adding: vec![NodeId(3)],
+                    removing: Vec::new(),
+                };
+                let moving = Ok(partitions.iter().map(moving).collect());
+                Observation::OngoingReassignment(ObservedValue::new(moving, Time(1), Source::Reassignments))
+            }
+        }
+    }
+
+    proptest! {
+        /// Totals that are updated step by step equal those computed at the end.
+        #[test]
+        fn updated_totals_equal_recomputed_totals(steps in proptest::collection::vec(step(), 1..12)) {
+            let mut cluster_state = ClusterState::default();
+            for (index, step) in steps.iter().enumerate() {
+                cluster_state.observe(observation(step));
+                // Several responses may arrive between two frames.
+                if index % 3 != 1 {
+                    cluster_state.settle();
+                }
+            }
+            cluster_state.settle();
+            let mut anew = ClusterState {
+                topics: cluster_state.topics.clone(),
+                configs: cluster_state.configs.clone(),
+                moving: cluster_state.moving.clone(),
+                ..ClusterState::default()
+            };
+            anew.settle();
+            prop_assert_eq!(&cluster_state.counts, &anew.counts);
+            prop_assert_eq!(&cluster_state.loads, &anew.loads);
+            prop_assert_eq!(&cluster_state.summaries, &anew.summaries);
+            prop_assert_eq!(&cluster_state.partition_columns, &anew.partition_columns);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! States of partitions and their totals: the criteria of each topic, and updates when they change.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use kr_client::admin::TopicPartition;
+
+use super::ClusterState;
+use crate::snapshot::{Known, ObservedValue, OngoingReassignment, TopicColumns};
+use crate::state::health::{Health, MinIsr};
+use crate::state::topic_summary::{self, TopicCriteria, TopicSummary};
+
+impl ClusterState {
+    /// Updates the totals if topics, configs or reassignments changed.
+    pub fn settle(&mut self) {
+        if std::mem::replace(&mut self.is_counted, true) {
+            return;
+        }
+        let mut loads = std::mem::take(&mut self.loads);
+        let criteria = |topic: &TopicColumns| self.criteria_of(topic);
+        let (summaries, partition_columns) = topic_summary::update_summaries(
+            &self.summaries,
+            &self.partition_columns,
+            &self.topics,
+            criteria,
+            &mut loads,
+        );
+        self.counts = summaries.iter().map(|summary| summary.counts).sum();
+        self.loads = loads;
+        self.summaries = summaries.into();
+        self.partition_columns = partition_columns.into();
+    }
+
+    /// Returns the indexes of topics in the order of lists: internal topics come last.
+    pub fn topics_in_order(&self) -> impl Iterator<Item = usize> {
+        let is_internal = |index: &usize| self.topics[*index].columns.is_internal;
+        let all = || 0..self.topics.len();
+        all().filter(move |index| !is_internal(index)).chain(all().filter(is_internal))
+    }
+
+    /// Returns the summary of the topic at an index.
+    pub fn summary(&self, index: usize) -> Option<Cow<'_, TopicSummary>> {
+        let columns = &self.topics.get(index)?.columns;
+        Some(match self.summaries.get(index) {
+            Some(summary) if summary.is_of(columns) => Cow::Borrowed(summary),
+            // The totals have not been updated yet.
+            _ => Cow::Owned(TopicSummary::of(columns, self.criteria_of(columns))),
+        })
+    }
+
+    /// Returns the summary of a topic by its name.
+    pub fn topic_summary(&self, name: &str) -> Option<Cow<'_, TopicSummary>> {
+        self.summary(self.topic_index(name)?)
+    }
+
+    /// Returns the state of a partition, or `None` if it does not exist.
+    pub fn health(&self, topic_partition: &TopicPartition) -> Option<Health> {
+        let topic = &self.topic(&topic_partition.topic)?.columns;
+        let partition = topic.partition(topic_partition.partition)?;
+        Some(Health::of(&partition, &self.criteria_of(topic).of(topic_partition.partition)))
+    }
+
+    /// Returns the effective `min.insync.replicas` of a partition, if known.
+    pub fn min_isr(&self, topic_partition: &TopicPartition) -> Option<i32> {
+        let topic = &self.topic(&topic_partition.topic)?.columns;
+        let partition = topic.partition(topic_partition.partition)?;
+        Some(self.configured_min_isr(topic)?.of(partition.replicas.len()))
+    }
+
+    /// Returns the reassignment of a partition, if one is in progress.
+    pub fn reassignment(&self, partition: &TopicPartition) -> Option<&OngoingReassignment> {
+        let all = self.reassignments();
+        all.binary_search_by(|moving| moving.topic_partition.cmp(partition)).ok().map(|index| &all[index])
+    }
+
+    /// Returns the partitions that are being reassigned, in order; empty if the cluster does not report them.
+    pub fn reassignments(&self) -> &[OngoingReassignment] {
+        self.moving.as_ref().and_then(|seen| seen.value.as_deref().ok()).unwrap_or_default()
+    }
+
+    fn criteria_of(&self, topic: &TopicColumns) -> TopicCriteria {
+        let all = self.reassignments();
+        let first = all.partition_point(|moving| moving.topic_partition.topic < topic.name);
+        let count =
+            all[first..].iter().take_while(|moving| moving.topic_partition.topic == topic.name).count();
+        let reassignments = (count > 0).then(|| Arc::from(&all[first..first + count]));
+        TopicCriteria { min_isr: self.configured_min_isr(topic), reassignments }
+    }
+
+    fn configured_min_isr(&self, topic: &TopicColumns) -> Option<MinIsr> {
+        let configured = self.configs.get(&topic.name)?.value.min_isr.as_ref().ok().copied()?;
+        Some(MinIsr { configured, is_capped: self.caps_min_isr() })
+    }
+
+    /// Returns true if brokers limit the minimum to the number of replicas, as Kafka does since 3.7 (KAFKA-15583).
+    pub(super) fn caps_min_isr(&self) -> bool {
+        let release = self.cluster.as_ref().and_then(|seen| seen.value.release.as_deref());
+        let number = |release: &str| {
+            let (major, minor) = release.split_once('.')?;
+            Some((major.parse::<u32>().ok()?, minor.parse::<u32>().ok()?))
+        };
+        release.and_then(number).is_none_or(|release| release >= (3, 7))
+    }
+
+    /// Counts a topic again if its criteria changed.
+    pub(super) fn recount_topic(&mut self, topic: &Arc<str>) {
+        let Ok(index) = self.summaries.binary_search_by(|summary| summary.name().cmp(topic)) else { return };
+        let criteria = self.criteria_of(self.summaries[index].topic());
+        if self.summaries[index].criteria != criteria {
+            self.is_counted = false;
+            self.summaries[index].recount_topic(criteria, &mut self.loads);
+        }
+    }
+
+    /// Updates reassignments. Topics whose reassignments started, changed or ended are counted again.
+    pub(super) fn observe_moving(&mut self, mut seen: ObservedValue<Known<Vec<OngoingReassignment>>>) {
+        if let Ok(moving) = &mut seen.value {
+            moving.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+        }
+        let before = self.moving.replace(seen);
+        let before = before.and_then(|seen| seen.value.ok()).unwrap_or_default();
+        if before.as_slice() == self.reassignments() {
+            return;
+        }
+        let mut topics: Vec<Arc<str>> = before
+            .iter()
+            .chain(self.reassignments())
+            .map(|moving| moving.topic_partition.topic.clone())
+            .collect();
+        topics.dedup();
+        topics.iter().for_each(|topic| self.recount_topic(topic));
+    }
+}
