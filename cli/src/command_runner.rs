@@ -13,7 +13,7 @@ use kr_monitor::lab::Fault;
 use kr_monitor::lab::Node;
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
-use kr_tui::act::{Command, CommandInput, CommandResult};
+use kr_tui::change::{Command, CommandInput, CommandResult};
 use kr_wire::ids::NodeId;
 
 use crate::args::GlobalArgs;
@@ -42,7 +42,7 @@ pub struct CommandRunner {
     pub supervisor: Option<Remote>,
 }
 
-impl kr_tui::command_runner::CommandRunner for CommandRunner {
+impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
     fn run(&self, command: &Command, typed: &str) -> CommandResult {
         let (input, said) = match &command.input {
             CommandInput::Nothing => (Vec::new(), String::new()),

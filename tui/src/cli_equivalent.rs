@@ -7,8 +7,8 @@ use kr_records::search::{PAGE_RECORDS, SearchStart};
 use kr_text::shell::{self, operand};
 use kr_wire::fetch::IsolationLevel;
 
-use crate::model::table::{Entity, TransactionKey};
-use crate::model::{Model, Page, Screen, groups};
+use crate::model::{Model, Page, Screen};
+use crate::tables::{Entity, TransactionKey, groups};
 use crate::theme::Tone;
 
 /// Returns the command line for the page.

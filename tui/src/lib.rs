@@ -1,33 +1,23 @@
-//! `kr tui`: live view of a cluster with its leaders, ISRs and epochs.
+//! `kr tui`: live view of a cluster with its leaders, ISRs and epochs. The data comes from `kr-monitor`.
 //!
-//! There are three tasks: a thread that reads the terminal, a core that updates the model, and a renderer that draws
-//! it. The core is pure ([`msg::Msg`] in, [`msg::Cmd`] out) and never waits for a broker; only the poller has a client.
-//! Observations are plain data ([`snapshot`], [`event`]), so tests and recordings use the same core.
+//! ```text
+//!  app ──Msg──► update ──► model ──► view ──► terminal, export
+//!   ▲             │
+//!   └─────Cmd─────┘
+//! ```
+//!
+//! Only [`app`] performs I/O. The core, [`update`], is pure and never waits for a broker, so tests and replays use the
+//! same code. [`model`] consists of [`tables`] and the dialogs of a [`change`]. [`commands`] maps keys to actions, and
+//! [`layout`] gives the core and the [`view`] the same rectangles.
 
-pub mod act;
 pub mod app;
-pub mod change_dialog;
+pub mod change;
 pub mod cli_equivalent;
-pub mod command_runner;
 pub mod commands;
-pub mod context_switch;
-mod escape;
 pub mod export;
-pub mod inbox;
-mod key_names;
 pub mod layout;
 pub mod model;
-pub mod msg;
-pub mod overlay;
-mod page_needs;
-pub mod record_browser;
-pub mod record_layout;
-pub mod record_search;
-pub mod session;
-mod stray_text;
-pub mod terminal;
-pub mod text_input;
+pub mod tables;
 pub mod theme;
-pub mod time_travel;
 pub mod update;
 pub mod view;

@@ -20,12 +20,13 @@ use kr_monitor::event::{Change, Event};
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
+use kr_tui::app::command_runner;
+use kr_tui::app::inbox::{self, Inbox};
 use kr_tui::commands::parse_key;
-use kr_tui::inbox::{self, Inbox};
+use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::theme::{Glyphs, Palette, Theme};
-use kr_tui::{command_runner, update, view};
+use kr_tui::{update, view};
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use tokio::sync::mpsc;
 

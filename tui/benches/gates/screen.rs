@@ -10,10 +10,10 @@ use kr_monitor::poller::convert;
 use kr_monitor::recording::playback::PlaybackPosition;
 use kr_monitor::recording::{RecordedMessage, RecordingBuffer};
 use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time};
+use kr_tui::app::terminal::FrameWriter;
 use kr_tui::commands::parse_key;
 use kr_tui::model::Model;
-use kr_tui::msg::Msg;
-use kr_tui::terminal::FrameWriter;
+use kr_tui::model::msg::Msg;
 use kr_tui::update::{set_filter, update};
 
 use crate::large::{self, NOW};

@@ -2,7 +2,6 @@
 //!
 //! Pictures are made from the cells of a frame, so they look like the terminal.
 
-pub mod format;
 mod html;
 mod paint;
 pub mod still;
@@ -12,10 +11,10 @@ mod table;
 use ratatui::buffer::Buffer;
 use unicode_width::UnicodeWidthStr;
 
+use crate::model::export_format::ExportFormat;
 use crate::model::{Model, Page};
 use crate::theme::Palette;
 use crate::view;
-use format::ExportFormat;
 
 /// Returns the page in this format, or `None` if the format needs a list and the page has none.
 pub fn page(model: &Model, form: ExportFormat) -> Option<String> {

@@ -8,7 +8,7 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 
 use crate::model::Model;
-use crate::msg::{Cmd, Msg};
+use crate::model::msg::{Cmd, Msg};
 use crate::theme::Theme;
 use crate::update::update;
 

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use kr_text::spreadsheet::as_text;
 
 use crate::model::Model;
-use crate::model::table::Field;
+use crate::tables::Field;
 
 /// Returns the list of the page as CSV (RFC 4180).
 pub fn csv(model: &Model) -> String {

@@ -1,23 +1,12 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
-pub mod acls;
-pub mod brokers;
 pub mod contexts;
-pub mod events;
-pub mod filter;
-pub mod groups;
-pub mod lab_table;
-pub mod list;
-pub mod measure;
+pub mod export_format;
+pub mod msg;
 pub mod overview;
-pub mod partitions;
 pub mod playback;
-pub mod quorum;
 pub mod record_detail;
 pub mod records;
-pub mod table;
-pub mod topics;
-pub mod transactions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,16 +19,17 @@ use kr_monitor::recording::{RecordedSettings, RecordedState};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
+use msg::Cmd;
 
-use crate::act::dialog::{ActionEntry, Dialog};
-use crate::act::form::Form;
-use crate::msg::Cmd;
+use crate::change::dialog::{ActionEntry, Dialog};
+use crate::change::form::Form;
+use crate::tables::list::List;
+use crate::tables::{Entity, RecordSource, RowId, Table, TransactionKey};
+use crate::tables::{acls, brokers, events, groups, lab, partitions, quorum, topics, transactions};
 use crate::theme::Theme;
 use contexts::{ContextColor, ContextPicker};
-use list::List;
 use playback::Playback;
 use records::{RecordBrowser, RecordField};
-use table::{Entity, RecordSource, RowId, Table, TransactionKey};
 
 kr_text::named_enum! {
     /// Screens in the order of their number keys.
@@ -81,7 +71,7 @@ impl Screen {
             Self::Topics => &topics::TOPICS,
             Self::Groups => &groups::GROUPS,
             Self::Events => &events::EVENTS,
-            Self::Lab => &lab_table::LAB,
+            Self::Lab => &lab::LAB,
             Self::Transactions => &transactions::TRANSACTIONS,
             Self::Acls => &acls::ACLS,
         }

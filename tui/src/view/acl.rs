@@ -11,7 +11,8 @@ use ratatui::text::Line;
 use super::text::{labelled, section, wrap};
 use super::unrecorded::why_unknown;
 use super::widgets::{DataTable, Heading};
-use crate::model::{Model, acls};
+use crate::model::Model;
+use crate::tables::acls;
 use crate::theme::Tone;
 
 /// Maximum number of topics and of ACLs in a section.

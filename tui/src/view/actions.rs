@@ -4,13 +4,12 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};
 use ratatui::text::Line;
 
-use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog};
-use crate::act::{CommandResult, RiskLevel};
-use crate::model::Model;
-use crate::theme::{Part, Theme, Tone};
-
 use super::text::wrap;
 use super::widgets::{self, input_line, paragraph, window};
+use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog};
+use crate::change::{CommandResult, RiskLevel};
+use crate::model::Model;
+use crate::theme::{Part, Theme, Tone};
 
 /// Draws the actions for the selected row.
 pub fn menu(frame: &mut Frame<'_>, theme: Theme, offers: &[ActionEntry], cursor: usize) {

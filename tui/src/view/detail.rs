@@ -17,8 +17,8 @@ use ratatui::text::Line;
 use super::text::{TIE, outdated, outdated_remark, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::layout::PANE_MARGIN;
-use crate::model::table::Entity;
-use crate::model::{Model, Page, brokers, events, partitions};
+use crate::model::{Model, Page};
+use crate::tables::{Entity, brokers, events, partitions};
 use crate::theme::{Part, Tone};
 
 /// Draws the details of an object, as a page or beside a list.

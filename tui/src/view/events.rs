@@ -3,13 +3,12 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use crate::layout::below;
-use crate::model::Model;
-use crate::model::events::{self, EVENTS, EXPANDS};
-use crate::model::table::RowId;
-
 use super::list::{cell, heading};
 use super::widgets::{DataTable, Pane};
+use crate::layout::below;
+use crate::model::Model;
+use crate::tables::RowId;
+use crate::tables::events::{self, EVENTS, EXPANDS};
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {

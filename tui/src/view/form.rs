@@ -8,7 +8,7 @@ use ratatui::text::Line;
 use super::text::{tail, wrap};
 use super::topic::{config_table, config_value};
 use super::widgets::{input_line, paragraph, window};
-use crate::act::form::{Form, FormKind};
+use crate::change::form::{Form, FormKind};
 use crate::model::Model;
 use crate::theme::{Part, Tone};
 

@@ -21,7 +21,8 @@ use ratatui::text::Line;
 use super::text::{TIE, outdated, section, shorten_middle, wrap};
 use super::widgets::{Pane, paragraph, trend_chart};
 use crate::layout::{PANE_MARGIN, below};
-use crate::model::{Model, Page, groups};
+use crate::model::{Model, Page};
+use crate::tables::groups;
 use crate::theme::{Part, Theme, Tone};
 use tables::{GroupTable, GroupTables};
 

@@ -21,8 +21,8 @@ use super::contexts;
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
-use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
+use crate::tables::Entity;
 use crate::theme::{Part, Tone};
 
 /// Maximum time for the data of a newly opened page.

@@ -11,7 +11,7 @@ use super::text::wrap;
 use super::widgets::{Pane, paragraph, sparkline};
 use crate::layout;
 use crate::model::Model;
-use crate::model::lab_table::{FaultEffect, consequences};
+use crate::tables::lab::{FaultEffect, consequences};
 use crate::theme::{Theme, Tone};
 
 /// Draws the page.

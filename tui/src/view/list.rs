@@ -11,8 +11,8 @@ use super::text::{outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 use crate::layout::{self, PANE_MARGIN};
-use crate::model::table::{Column, Field, RowId};
 use crate::model::{Model, Screen};
+use crate::tables::{Column, Field, RowId};
 use crate::theme::{Part, Tone};
 
 /// Formats a value. The text is not escaped.

@@ -33,9 +33,8 @@ use ratatui::layout::Rect;
 use ratatui::{Frame, Terminal};
 
 use crate::layout::{self, Areas};
-use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
-
+use crate::tables::Entity;
 use widgets::Pane;
 
 /// Draws a frame.

@@ -11,12 +11,12 @@ use super::text::{section, wrap};
 use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
 use super::{actions, contexts, list, records};
 use crate::commands::{COMMANDS, Command, CommandRisk};
-use crate::export::format::ExportFormat;
 use crate::layout::below;
-use crate::model::table::Column;
+use crate::model::export_format::ExportFormat;
 use crate::model::{Model, Overlay};
-use crate::overlay;
+use crate::tables::Column;
 use crate::theme::{Part, Theme, Tone};
+use crate::update::overlay;
 
 /// Draws the current overlay, if any.
 pub fn draw(frame: &mut Frame<'_>, model: &Model) {

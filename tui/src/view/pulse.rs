@@ -12,8 +12,8 @@ use super::text::{self, TIE, wrap};
 use super::widgets::{DataTable, Pane, paragraph};
 use super::{list, quorum};
 use crate::layout::{self, PANE_MARGIN, below};
-use crate::model::table::{Column, RowId};
 use crate::model::{Model, Screen, overview};
+use crate::tables::{Column, RowId};
 use crate::theme::{Theme, Tone};
 
 /// Columns of the small tables, each with the order in which it is dropped.

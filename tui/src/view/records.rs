@@ -13,10 +13,10 @@ use ratatui::text::{Line, Span};
 use super::text::{age, fit, section, wrap};
 use super::widgets::{DataTable, Heading, Pane, input_line, paragraph, progress, scrollbar, window};
 use crate::layout::below;
+use crate::layout::records::{PROBLEMS_MAX, RecordPanes};
 use crate::model::Model;
 use crate::model::record_detail::DetailLine;
 use crate::model::records::{RecordBrowser, RecordField, SearchState};
-use crate::record_layout::{PROBLEMS_MAX, RecordPanes};
 use crate::theme::{Part, Theme, Tone};
 
 /// Maximum number of partitions that a problem names.

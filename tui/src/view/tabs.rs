@@ -7,8 +7,8 @@ use ratatui::widgets::Tabs;
 
 use super::text::{columns_of, fit, shorten_middle};
 use crate::layout;
-use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
+use crate::tables::Entity;
 use crate::theme::Part;
 
 /// Draws the line.

@@ -10,7 +10,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-use crate::escape::{escaped, is_printable_ascii};
+use crate::theme::escape::{escaped, is_printable_ascii};
 use crate::theme::{Part, Theme, Tone};
 
 /// Non-breaking space. [`wrap`] replaces it with a normal one.

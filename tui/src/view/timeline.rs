@@ -9,8 +9,9 @@ use ratatui::widgets::Sparkline;
 
 use super::widgets::Pane;
 use crate::layout::{self, LANE_NAME_WIDTH};
+use crate::model::Model;
 use crate::model::playback::Scale;
-use crate::model::{Model, events};
+use crate::tables::events;
 use crate::theme::{Part, Tone};
 
 /// Lanes, most important first. Without enough room, the last ones are omitted.

@@ -9,8 +9,8 @@ use ratatui::text::Line;
 use super::text::{labelled, section, wrap};
 use super::unrecorded::why_unknown;
 use crate::model::Model;
-use crate::model::table::TransactionKey;
-use crate::model::transactions::Transaction;
+use crate::tables::TransactionKey;
+use crate::tables::transactions::Transaction;
 use crate::theme::{Part, Theme, Tone};
 
 /// Maximum number of listed partitions.

@@ -4,8 +4,8 @@ use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::snapshot::unrecorded::{Polled, known};
 use kr_monitor::snapshot::{Known, UnknownReason};
 
-use crate::model::table::Entity;
 use crate::model::{Model, Screen};
+use crate::tables::Entity;
 
 /// Returns the text for a value that has not been polled.
 pub fn absent(model: &Model) -> &'static str {

@@ -19,8 +19,8 @@ use kr_monitor::snapshot::{
 };
 use kr_monitor::state::ClusterState;
 use kr_tui::commands::parse_key;
+use kr_tui::model::msg::{Cmd, Msg};
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::{Cmd, Msg};
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::update;
 use kr_tui::view;

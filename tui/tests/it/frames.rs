@@ -7,7 +7,7 @@ use kr_monitor::snapshot::{
     Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics,
 };
 use kr_tui::model::contexts::ContextColor;
-use kr_tui::msg::Msg;
+use kr_tui::model::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette, Part};
 use kr_wire::ids::NodeId;
 use ratatui::style::Color;

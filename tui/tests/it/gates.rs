@@ -9,14 +9,12 @@ use kr_monitor::cluster_update::ClusterUpdate;
 #[cfg(debug_assertions)]
 use kr_monitor::event::detector::EventDetector;
 use kr_monitor::poller::convert;
-use kr_monitor::snapshot::Time;
-use kr_monitor::snapshot::{Observation, ObservedValue, Source, Topics, scan_counter};
+use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time, Topics, scan_counter};
+use kr_tui::app::terminal::FrameWriter;
 use kr_tui::commands::parse_key;
 use kr_tui::model::Model;
-use kr_tui::msg::Msg;
-use kr_tui::terminal::FrameWriter;
-use kr_tui::update::set_filter;
-use kr_tui::update::update;
+use kr_tui::model::msg::Msg;
+use kr_tui::update::{set_filter, update};
 use kr_tui::view;
 
 use crate::large::{self, NOW};

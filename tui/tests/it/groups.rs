@@ -9,7 +9,7 @@ use kr_monitor::snapshot::{
     BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
     UnknownReason,
 };
-use kr_tui::msg::Msg;
+use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
 use kr_wire::ids::{NodeId, Offset};
 

@@ -13,7 +13,7 @@ use kr_monitor::snapshot::{
 };
 use kr_monitor::why;
 use kr_tui::model::Screen;
-use kr_tui::msg::Msg;
+use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 

@@ -8,10 +8,10 @@ use kr_monitor::poller::PollerCommand;
 use kr_monitor::recording::input::{Key, KeyCode};
 use kr_monitor::requests::{Failure, Purpose};
 use kr_monitor::snapshot::Time;
-use kr_tui::act::CommandResult;
+use kr_tui::change::CommandResult;
 use kr_tui::commands::parse_key;
+use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
 use kr_tui::model::{Model, Overlay};
-use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
 use kr_tui::theme::Palette;
 use kr_tui::update::update;
 

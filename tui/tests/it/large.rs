@@ -12,8 +12,8 @@ use kr_monitor::snapshot::{
     TopicColumns, Topics,
 };
 use kr_monitor::state::ClusterState;
+use kr_tui::model::msg::Msg;
 use kr_tui::model::{Model, Settings};
-use kr_tui::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::update;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};

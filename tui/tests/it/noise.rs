@@ -5,7 +5,7 @@ use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time, Topics};
 use kr_tui::commands::parse_key;
-use kr_tui::msg::Msg;
+use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot, events, script};

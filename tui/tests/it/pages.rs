@@ -14,8 +14,8 @@ use kr_monitor::snapshot::unrecorded::{
     AclList, EffectiveConfig, EffectiveConfigs, Readers, TransactionList, UnrecordedObservation,
 };
 use kr_monitor::snapshot::{Known, Observation, ObservedValue, Search, Source, Time, UnknownReason};
-use kr_tui::act::CommandResult;
-use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::change::CommandResult;
+use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 

@@ -12,9 +12,9 @@ use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
 use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
 use kr_monitor::snapshot::{Observation, Time};
 use kr_tui::commands::parse_key;
-use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
-use kr_tui::msg::Msg;
+use kr_tui::model::export_format::ExportFormat;
+use kr_tui::model::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette};
 
 use crate::fixture::{NOW, Robot, script, theme};

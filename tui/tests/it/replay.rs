@@ -3,9 +3,9 @@
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::format::Zone;
 use kr_monitor::snapshot::Time;
-use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
-use kr_tui::msg::{Cmd, Msg};
+use kr_tui::model::export_format::ExportFormat;
+use kr_tui::model::msg::{Cmd, Msg};
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot, events, script, theme};

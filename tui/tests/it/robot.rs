@@ -11,10 +11,10 @@ use kr_monitor::requests::{Failure, Purpose};
 use kr_monitor::snapshot::{
     BrokerPulse, HiddenLists, Observation, ObservedValue, Search, Source, Time, Topics, UnknownReason,
 };
-use kr_tui::act::CommandResult;
+use kr_tui::change::CommandResult;
 use kr_tui::commands::COMMANDS;
-use kr_tui::model::table::Entity;
-use kr_tui::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::tables::Entity;
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 

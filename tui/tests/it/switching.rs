@@ -1,10 +1,10 @@
 //! Tests of `:ctx`, and of the mark of a protected context.
 
-use kr_tui::context_switch;
 use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
-use kr_tui::msg::{Cmd, Msg};
+use kr_tui::model::msg::{Cmd, Msg};
 use kr_tui::theme::Palette;
+use kr_tui::update::context_switch;
 use ratatui::style::Color;
 
 use crate::fixture::Robot;

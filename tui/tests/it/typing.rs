@@ -2,9 +2,9 @@
 
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::snapshot::Time;
-use kr_tui::act::CommandResult;
+use kr_tui::change::CommandResult;
 use kr_tui::commands::{COMMANDS, CommandAction};
-use kr_tui::msg::{Cmd, Msg, TaskCommand};
+use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::theme::Palette;
 
 use crate::fixture::{NOW, Robot};

@@ -10,9 +10,9 @@ use kr_client::Client;
 use kr_client::safety::Guard;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
+use kr_tui::app::session::{ClusterAccess, Contexts};
 use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
-use kr_tui::session::{ClusterAccess, Contexts};
 
 use crate::args::GlobalArgs;
 use crate::command_runner::CommandRunner;

@@ -11,9 +11,9 @@ use kr_monitor::snapshot::Time;
 use kr_tui::app::ScreenSource;
 use kr_tui::commands::parse_key;
 use kr_tui::export;
-use kr_tui::export::format::ExportFormat;
 use kr_tui::export::still::{self, FrameOptions};
 use kr_tui::model::Settings;
+use kr_tui::model::export_format::ExportFormat;
 use kr_tui::theme::Theme;
 
 use super::args::TuiArgs;

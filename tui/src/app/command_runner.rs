@@ -1,0 +1,161 @@
+//! Executes the changes of the terminal UI: runs `kr` commands, monitors the nodes of the development cluster, and runs
+//! searches for records and the probe of the Lab.
+//!
+//! The caller provides the commands and the supervisor as a [`CommandRunner`], because this crate depends on neither.
+//!
+//! ```text
+//!  PollerCommand ──► run ──Focus, Ask──► poller ────────────────ClusterUpdate──────► core
+//!  TaskCommand ────►  ├──Act───────────► CommandRunner::run ────Msg::CommandEnded────┤
+//!                     ├──Focus.lab─────► CommandRunner::nodes ──ClusterUpdate────────┤
+//!                     ├──Search────────► record_search ─────────Msg::Records─────────┤
+//!                     └──Probe─────────► probe ─────────────────ClusterUpdate────────┘
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::Options;
+use kr_monitor::clock::system_time;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::lab::Node;
+use kr_monitor::poller::{self, PollOptions, PollerCommand};
+use kr_monitor::probe;
+use kr_records::search::ConfiguredRegistry;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
+use tokio::time::{MissedTickBehavior, interval};
+
+use crate::app::inbox::Outbox;
+use crate::app::record_search;
+use crate::change::{ChangeRequest, Command, CommandResult};
+use crate::model::msg::{Msg, RunningCommand, TaskCommand};
+
+/// Interval between checks of the nodes while the Lab is open.
+const NODES_EVERY: Duration = Duration::from_millis(500);
+
+/// Runs commands and reports the state of nodes. These two calls may take long and run in their own thread.
+pub trait CommandRunner: Send + Sync + 'static {
+    /// Runs a `kr` command against the displayed cluster and answers its confirmation: with yes if that is enough, with
+    /// `typed` if a name is required.
+    fn run(&self, command: &Command, typed: &str) -> CommandResult;
+
+    /// Returns the state of the nodes of the development cluster, or the reason for a failure.
+    fn nodes(&self) -> Result<Vec<Node>, String>;
+
+    /// Returns the schema registry of the displayed cluster at once.
+    fn registry(&self) -> ConfiguredRegistry;
+}
+
+/// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
+pub async fn run(
+    runner: Arc<dyn CommandRunner>,
+    client: Options,
+    mut polls: mpsc::UnboundedReceiver<PollerCommand>,
+    mut tasks: mpsc::UnboundedReceiver<TaskCommand>,
+    outbox: Outbox,
+) {
+    let (pass_on, passed) = mpsc::unbounded_channel();
+    let polling = poller::run(PollOptions::new(client.clone()), passed, outbox.cluster.clone());
+    tokio::pin!(polling);
+    let mut acts = ChangeExecutor {
+        runner,
+        client,
+        outbox,
+        looks: None,
+        probe: None,
+        search: None,
+        errands: JoinSet::new(),
+    };
+    let mut look = interval(NODES_EVERY);
+    look.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut sees_lab = false;
+    loop {
+        tokio::select! {
+            () = &mut polling => return,
+            command = polls.recv() => {
+                let Some(command) = command else { return };
+                if let PollerCommand::Focus(focus) = &command {
+                    sees_lab = focus.lab;
+                }
+                // Sending cannot fail, because the poller ends only together with this function.
+                let _ = pass_on.send(command);
+            }
+            task = tasks.recv() => match task {
+                Some(task) => acts.execute(task),
+                None => return,
+            },
+            _ = look.tick(), if sees_lab => acts.request_nodes(),
+            Some(_) = acts.errands.join_next() => {}
+        }
+    }
+}
+
+struct ChangeExecutor {
+    runner: Arc<dyn CommandRunner>,
+    client: Options,
+    outbox: Outbox,
+    looks: Option<JoinHandle<()>>,
+    /// Stops the probe when dropped.
+    probe: Option<oneshot::Sender<()>>,
+    /// Cancels the search when dropped.
+    search: Option<oneshot::Sender<()>>,
+    errands: JoinSet<()>,
+}
+
+impl ChangeExecutor {
+    fn execute(&mut self, task: TaskCommand) {
+        match task {
+            TaskCommand::Act(command_run) => self.act(command_run),
+            TaskCommand::Probe(is_wanted) => self.probe(is_wanted),
+            TaskCommand::Search(serial, request) => {
+                let (client, registry) = (self.client.clone(), self.runner.registry());
+                self.search =
+                    Some(record_search::start(client, registry, serial, *request, self.outbox.other.clone()));
+            }
+            TaskCommand::CancelSearch => self.search = None,
+        }
+    }
+
+    fn act(&mut self, command_run: RunningCommand) {
+        let (runner, outbox) = (self.runner.clone(), self.outbox.clone());
+        self.errands.spawn(async move {
+            let at = system_time();
+            if let ChangeRequest::Lab(fault, node) = command_run.change {
+                // Measure the effects from here, not from the end of the command.
+                let _ = outbox.cluster.send(ClusterUpdate::FaultInjected(at, fault, node)).await;
+            }
+            let (command, typed) = (command_run.command.clone(), command_run.typed.clone());
+            let ran = spawn_blocking(move || runner.run(&command, &typed)).await;
+            let ran = ran.unwrap_or_else(|error| CommandResult {
+                code: 1,
+                said: format!("error: the command ended unexpectedly: {error}"),
+                ..CommandResult::default()
+            });
+            let _ = outbox.other.send(Msg::CommandEnded(command_run, ran)).await;
+        });
+    }
+
+    /// Requests the state of the nodes unless the last request is still running.
+    fn request_nodes(&mut self) {
+        if self.looks.as_ref().is_some_and(|look| !look.is_finished()) {
+            return;
+        }
+        let (runner, sender) = (self.runner.clone(), self.outbox.cluster.clone());
+        self.looks = Some(tokio::spawn(async move {
+            let nodes = spawn_blocking(move || runner.nodes()).await;
+            let nodes = nodes.unwrap_or_else(|error| Err(error.to_string())).map_err(Arc::from);
+            let _ = sender.send(ClusterUpdate::Nodes(system_time(), nodes)).await;
+        }));
+    }
+
+    fn probe(&mut self, is_wanted: bool) {
+        self.probe = None;
+        if is_wanted {
+            let (end, ended) = oneshot::channel();
+            let (client, sender) = (self.client.clone(), self.outbox.cluster.clone());
+            self.probe = Some(end);
+            // The probe has its own thread, so that work for the screen does not delay its records.
+            std::thread::spawn(move || probe::run_until(ended, client, sender));
+        }
+    }
+}

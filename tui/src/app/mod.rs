@@ -1,0 +1,329 @@
+//! Event loop: passes messages from the terminal, the poller, the clock and signals to the core, and executes the
+//! commands that the core returns. It contains no decisions.
+
+pub mod command_runner;
+pub mod inbox;
+pub mod record_search;
+pub mod session;
+pub mod terminal;
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inbox::MESSAGES;
+use kr_monitor::clock::system_time;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::format::Zone;
+use kr_monitor::recording::{RecordingBuffer, RecordingStore};
+use kr_monitor::snapshot::Time;
+use kr_monitor::state::ClusterState;
+use session::{ClusterAccess, Contexts, Session};
+use terminal::{Renderer, RendererMessage};
+use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::mpsc;
+use tokio::time::MissedTickBehavior;
+
+use crate::export;
+use crate::model::contexts::ContextSummary;
+use crate::model::export_format::ExportFormat;
+use crate::model::msg::{Cmd, Msg};
+use crate::model::{Model, Settings};
+use crate::theme::Theme;
+use crate::update::record_browser::PrivateState;
+use crate::update::{self, context_switch};
+
+/// Maximum number of messages that are processed before the screen is drawn again.
+const BATCH: usize = 256;
+/// Minimum time between two frames, so that the effect of a key is visible within 20 ms.
+pub const GAP: Duration = Duration::from_millis(16);
+/// Minimum time between two frames over SSH, where each frame is a packet.
+const GAP_REMOTE: Duration = Duration::from_millis(100);
+
+/// Options of the terminal UI.
+pub struct AppOptions {
+    /// Colours and symbols.
+    pub theme: Theme,
+    /// Time zone of displayed times.
+    pub zone: Zone,
+    /// True if the mouse is used.
+    pub with_mouse: bool,
+    /// True if the terminal is on another machine.
+    pub is_remote: bool,
+    /// Directory for exported files.
+    pub directory: PathBuf,
+    /// Cluster or recording to show.
+    pub show: ScreenSource,
+}
+
+/// Content of the screen: a cluster or a recording.
+pub enum ScreenSource {
+    /// A cluster.
+    Live {
+        /// Cluster to start with.
+        access: Box<ClusterAccess>,
+        /// Clusters that the user can switch to.
+        contexts: Arc<dyn Contexts>,
+        /// Directory to which each session is recorded, if any.
+        store: Option<RecordingStore>,
+    },
+    /// A recording.
+    Replay {
+        /// Name of its cluster.
+        settings: Settings,
+        /// Contents of the recording.
+        buffer: Box<RecordingBuffer>,
+        /// Time at which playback starts.
+        from: Time,
+        /// Playback speed; 1 is real time.
+        speed: f64,
+    },
+}
+
+/// Runs until the user quits. Returns an error if the terminal cannot be used.
+pub async fn run(options: AppOptions) -> io::Result<()> {
+    let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
+    let mut model = Model::new(Settings::default(), options.theme, cluster);
+    model.size = crossterm::terminal::size().unwrap_or((80, 24));
+    let (session, contexts, store) = match options.show {
+        ScreenSource::Live { access, contexts, store } => {
+            model.settings = access.settings.clone();
+            (Session::live(&model, *access, store.clone())?, Some(contexts), store)
+        }
+        ScreenSource::Replay { settings, buffer, from, speed } => {
+            model.settings = settings;
+            (Session::replay(&mut model, *buffer, from, speed)?, None, None)
+        }
+    };
+    let gap = if options.is_remote { GAP_REMOTE } else { GAP };
+    terminal::install_panic_hook();
+    terminal::enter(&title(&model), options.with_mouse)?;
+    let renderer =
+        Renderer::start(title(&model), options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
+    let (sender, inputs) = mpsc::channel(MESSAGES);
+    terminal::read(sender).inspect_err(|_| renderer.leave())?;
+    let (results, finished) = mpsc::channel(8);
+    Core { model, renderer, session, contexts, store, results, directory: options.directory }
+        .run(inputs, finished)
+        .await
+}
+
+fn title(model: &Model) -> String {
+    format!("kr {}", kr_text::escape::escape(&model.settings.cluster))
+}
+
+struct Core {
+    model: Model,
+    renderer: Renderer,
+    session: Session,
+    /// Absent in a replay.
+    contexts: Option<Arc<dyn Contexts>>,
+    store: Option<RecordingStore>,
+    results: mpsc::Sender<TaskResult>,
+    directory: PathBuf,
+}
+
+/// Result of work that is too slow for the event loop.
+enum TaskResult {
+    /// Notice about an export.
+    Exported(String),
+    /// Contexts of the configuration.
+    Listed(Result<Vec<ContextSummary>, String>),
+    /// Name of a context, and the access to its cluster.
+    Connected(String, Result<Box<ClusterAccess>, String>),
+}
+
+/// Signals that terminate, suspend or resume the program.
+struct Signals {
+    terminate: Signal,
+    hang_up: Signal,
+    interrupt: Signal,
+    stop: Signal,
+    go_on: Signal,
+}
+
+impl Signals {
+    fn listen() -> io::Result<Self> {
+        // Tokio has no constants for these two signals, and their numbers differ between systems.
+        let stop = SignalKind::from_raw(rustix::process::Signal::TSTP.as_raw());
+        let go_on = SignalKind::from_raw(rustix::process::Signal::CONT.as_raw());
+        Ok(Self {
+            terminate: signal(SignalKind::terminate())?,
+            hang_up: signal(SignalKind::hangup())?,
+            interrupt: signal(SignalKind::interrupt())?,
+            stop: signal(stop)?,
+            go_on: signal(go_on)?,
+        })
+    }
+}
+
+impl Core {
+    async fn run(
+        mut self,
+        mut inputs: mpsc::Receiver<Msg>,
+        mut finished: mpsc::Receiver<TaskResult>,
+    ) -> io::Result<()> {
+        let mut signals = Signals::listen().inspect_err(|_| self.renderer.leave())?;
+        let mut second = tokio::time::interval(Duration::from_secs(1));
+        second.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let (mut drawn, mut wanted) = (None, Vec::new());
+        loop {
+            wanted.extend(update::update_lists(&mut self.model));
+            for cmd in wanted {
+                if cmd == Cmd::Quit {
+                    self.renderer.leave();
+                    return Ok(());
+                }
+                self.carry_out(cmd);
+            }
+            if drawn != Some(self.model.revision) {
+                drawn = Some(self.model.revision);
+                self.renderer.order(RendererMessage::Draw(Arc::new(self.model.clone())));
+            }
+            wanted = tokio::select! {
+                Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
+                Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
+                Some(result) = finished.recv() => self.finish(result),
+                _ = second.tick() => self.take(Msg::Tick(system_time())),
+                _ = signals.terminate.recv() => vec![Cmd::Quit],
+                _ = signals.hang_up.recv() => vec![Cmd::Quit],
+                _ = signals.interrupt.recv() => vec![Cmd::Quit],
+                _ = signals.stop.recv() => vec![Cmd::Suspend],
+                _ = signals.go_on.recv() => self.resume_after_suspend(),
+            };
+        }
+    }
+
+    /// Processes a message and those queued behind it, so that many messages cause only one frame.
+    fn fold(&mut self, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
+        let mut wanted = self.take(first);
+        for _ in 1..BATCH {
+            let Some(msg) = inputs.try_recv().ok().or_else(|| self.session.inbox.try_recv()) else { break };
+            // Keys refer to the lists on the screen, so update the lists first.
+            if matches!(msg, Msg::Key(_) | Msg::Mouse(_)) {
+                wanted.extend(update::update_lists(&mut self.model));
+            }
+            wanted.extend(self.take(msg));
+        }
+        wanted
+    }
+
+    /// Processes and records one message.
+    fn take(&mut self, mut msg: Msg) -> Vec<Cmd> {
+        if self.model.live.cluster.is_some() {
+            terminal::panic_if_wanted("core");
+        }
+        if let Msg::Cluster(ClusterUpdate::Traffic(traffic)) = &mut msg {
+            traffic.recorded = self.session.recorder.bytes();
+        }
+        if !matches!(msg, Msg::Key(_) | Msg::Mouse(_) | Msg::Paste(_)) {
+            self.record(&msg);
+            return update::fold(&mut self.model, msg);
+        }
+        let before = PrivateState::of(&self.model);
+        let wanted = update::fold(&mut self.model, msg.clone());
+        if !before.hides_input(&msg, PrivateState::of(&self.model)) {
+            self.record(&msg);
+        }
+        wanted
+    }
+
+    fn record(&mut self, msg: &Msg) {
+        if self.model.playback.replay.is_none()
+            && let Some(msg) = msg.to_recorded()
+            && !self.session.recorder.record_message(system_time(), msg)
+        {
+            self.model.show_notice("the recording ended: the disk does not keep up");
+        }
+    }
+
+    fn carry_out(&mut self, cmd: Cmd) {
+        match cmd {
+            // Sending fails only without a poller, which the growing ages on the screen show.
+            Cmd::Poll(command) => _ = self.session.polls.send(command),
+            Cmd::Task(task) => _ = self.session.tasks.send(task),
+            Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(text)),
+            Cmd::Playback(request) => self.session.recorder.request(request),
+            Cmd::Export(format) => self.export(format),
+            Cmd::ListContexts => self.with_contexts(|contexts| TaskResult::Listed(contexts.list())),
+            Cmd::ConnectTo(name) => self.with_contexts(move |contexts| {
+                let access = contexts.connect(&name).map(Box::new);
+                TaskResult::Connected(name, access)
+            }),
+            Cmd::Suspend => self.suspend(),
+            Cmd::Quit => {}
+        }
+    }
+
+    /// Runs a task in its own thread, which does not delay the end of the program.
+    fn with_contexts(&self, task: impl FnOnce(&dyn Contexts) -> TaskResult + Send + 'static) {
+        // The core does not ask for contexts in a replay.
+        let Some(contexts) = self.contexts.clone() else { return };
+        let results = self.results.clone();
+        std::thread::spawn(move || _ = results.blocking_send(task(&*contexts)));
+    }
+
+    fn finish(&mut self, result: TaskResult) -> Vec<Cmd> {
+        match result {
+            TaskResult::Exported(note) => {
+                self.model.revision += 1;
+                self.model.notify(note)
+            }
+            TaskResult::Listed(contexts) => self.take(Msg::Contexts(contexts)),
+            TaskResult::Connected(name, access) => {
+                let is_awaited = context_switch::awaits(&self.model, &name);
+                let failure =
+                    is_awaited.then(|| access.and_then(|access| self.switch(*access)).err()).flatten();
+                // A command that prints a password may also have written to the terminal.
+                self.renderer.order(RendererMessage::Reset { title: title(&self.model) });
+                self.model.revision += 1;
+                failure.map_or(Vec::new(), |reason| self.take(Msg::ContextFailed(reason)))
+            }
+        }
+    }
+
+    /// Replaces the model and the session by those of another cluster.
+    fn switch(&mut self, access: ClusterAccess) -> Result<(), String> {
+        let model = context_switch::switched(&self.model, access.settings.clone());
+        self.session =
+            Session::live(&model, access, self.store.clone()).map_err(|error| error.to_string())?;
+        self.model = model;
+        Ok(())
+    }
+
+    fn export(&self, format: ExportFormat) {
+        // The core only asks for formats that the page has.
+        let Some((name, text)) = export::file(&self.model, format) else { return };
+        let path = self.directory.join(&name);
+        let results = self.results.clone();
+        tokio::spawn(async move {
+            let note = match write_new(&path, &text).await {
+                Ok(()) => format!("written: {}", path.display()),
+                Err(error) => format!("cannot write {}: {error}", path.display()),
+            };
+            let _ = results.send(TaskResult::Exported(note)).await;
+        });
+    }
+
+    /// Restores the terminal and suspends the program, as Ctrl-Z does in a shell. SIGCONT resumes it.
+    fn suspend(&mut self) {
+        self.renderer.leave();
+        // Stop the whole process group, as a terminal does, so that wrapper scripts stop as well. Ignore the error if
+        // there is no group.
+        let _ = rustix::process::kill_current_process_group(rustix::process::Signal::STOP);
+    }
+
+    fn resume_after_suspend(&mut self) -> Vec<Cmd> {
+        self.renderer.order(RendererMessage::Enter);
+        let (columns, rows) = crossterm::terminal::size().unwrap_or(self.model.size);
+        self.take(Msg::Resize { columns, rows })
+    }
+}
+
+async fn write_new(path: &std::path::Path, text: &str) -> io::Result<()> {
+    use tokio::io::AsyncWriteExt;
+    let mut file = tokio::fs::OpenOptions::new().write(true).create_new(true).open(path).await?;
+    file.write_all(text.as_bytes()).await?;
+    file.flush().await
+}

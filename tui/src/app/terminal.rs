@@ -1,0 +1,329 @@
+//! Setup and restoration of the terminal, and the threads that read from it and draw to it.
+//!
+//! [`leave`] undoes everything that [`enter`] does: alternate screen, raw mode, mouse, paste mode, cursor and title. It
+//! is called at the end, on errors, by the panic hook, before the program is suspended and when a signal ends it.
+//! Calling it twice is harmless.
+
+use std::io::{self, BufWriter, Stdout, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use crossterm::cursor::{Hide, Show};
+use crossterm::event::{
+    DisableBracketedPaste, EnableBracketedPaste, Event, KeyEventKind, KeyModifiers, MouseButton,
+    MouseEventKind,
+};
+use crossterm::style::{Print, ResetColor, force_color_output};
+use crossterm::terminal::{
+    BeginSynchronizedUpdate, Clear, ClearType, EndSynchronizedUpdate, EnterAlternateScreen,
+    LeaveAlternateScreen, SetTitle, disable_raw_mode, enable_raw_mode,
+};
+use crossterm::{execute, queue};
+use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use ratatui::backend::CrosstermBackend;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::{Terminal, TerminalOptions, Viewport};
+
+use crate::model::Model;
+use crate::model::msg::{COPY_MAX, Msg};
+use crate::view;
+
+/// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.
+const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1006h";
+const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1000l";
+/// Saves the title on the terminal's stack (xterm).
+const TITLE_KEEP: &str = "\x1b[22;0t";
+const TITLE_BACK: &str = "\x1b[23;0t";
+
+/// True between [`enter`] and [`leave`].
+static IS_ENTERED: AtomicBool = AtomicBool::new(false);
+
+/// Prepares the terminal for the screen.
+///
+/// Returns an error if the terminal has no raw mode or cannot be written to.
+pub fn enter(title: &str, with_mouse: bool) -> io::Result<()> {
+    // The theme handles NO_COLOR. With crossterm's own handling, bold and reversed text would be lost.
+    force_color_output(true);
+    enable_raw_mode()?;
+    IS_ENTERED.store(true, Ordering::SeqCst);
+    let mut out = io::stdout();
+    queue!(out, Print(TITLE_KEEP), EnterAlternateScreen, EnableBracketedPaste, Hide, SetTitle(title))?;
+    if with_mouse {
+        queue!(out, Print(MOUSE_ON))?;
+    }
+    out.flush()
+}
+
+/// Restores the terminal if [`enter`] was called.
+pub fn leave() {
+    if !IS_ENTERED.swap(false, Ordering::SeqCst) {
+        return;
+    }
+    // Ignore errors, because the terminal may be closed.
+    let _ = execute!(
+        io::stdout(),
+        EndSynchronizedUpdate,
+        Print(MOUSE_OFF),
+        DisableBracketedPaste,
+        ResetColor,
+        Show,
+        LeaveAlternateScreen,
+        Print(TITLE_BACK)
+    );
+    let _ = disable_raw_mode();
+}
+
+/// Exit code of a Rust program that panicked.
+const PANICKED: i32 = 101;
+
+/// Installs a hook that restores the terminal before a panic message is printed, so that it is readable. It then ends
+/// the program, because without the panicked thread the screen would freeze.
+pub fn install_panic_hook() {
+    let before = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |info| {
+        let was_entered = IS_ENTERED.load(Ordering::SeqCst);
+        leave();
+        before(info);
+        if was_entered {
+            std::process::exit(PANICKED);
+        }
+    }));
+}
+
+/// Panics if the variable `KR_TUI_PANIC` names this component. Tests use it to check that the terminal is restored. It
+/// has no effect in release builds.
+pub fn panic_if_wanted(component: &str) {
+    if cfg!(debug_assertions) && std::env::var("KR_TUI_PANIC").is_ok_and(|wanted| wanted == component) {
+        panic!("a panic was wanted in the {component}");
+    }
+}
+
+/// Message to the renderer.
+#[derive(Debug)]
+pub enum RendererMessage {
+    /// Draws the model.
+    Draw(Arc<Model>),
+    /// Copies text to the clipboard of the terminal (OSC 52).
+    Copy(String),
+    /// Restores the terminal and confirms it.
+    Leave(mpsc::SyncSender<()>),
+    /// Sets the title, and draws the next frame completely.
+    Reset {
+        /// Title of the terminal.
+        title: String,
+    },
+    /// Prepares the terminal again.
+    Enter,
+}
+
+/// Thread that owns the terminal. It draws only the newest model, at a limited frame rate.
+#[derive(Debug)]
+pub struct Renderer {
+    orders: mpsc::Sender<RendererMessage>,
+}
+
+impl Renderer {
+    /// Starts the thread. [`enter`] must have been called.
+    pub fn start(title: String, with_mouse: bool, gap: Duration) -> io::Result<Self> {
+        let (orders, inbox) = mpsc::channel();
+        let screen = Screen { writer: None, title, with_mouse, is_ours: true };
+        thread::Builder::new().name("kr-tui-draw".to_owned()).spawn(move || render(screen, &inbox, gap))?;
+        Ok(Self { orders })
+    }
+
+    /// Sends a message to the renderer. Fails silently if the renderer has ended, because the program is about to end
+    /// as well.
+    pub fn order(&self, order: RendererMessage) {
+        let _ = self.orders.send(order);
+    }
+
+    /// Lets the renderer restore the terminal, and waits for it.
+    pub fn leave(&self) {
+        let (done, wait) = mpsc::sync_channel(1);
+        self.order(RendererMessage::Leave(done));
+        let _ = wait.recv_timeout(Duration::from_secs(1));
+        leave();
+    }
+}
+
+/// Ratatui terminal of a fixed size. Unlike [`Terminal::draw`], it writes nothing for a frame that equals the last one,
+/// and it sends each frame as a synchronized update.
+#[derive(Debug)]
+pub struct FrameWriter<W: Write> {
+    terminal: Terminal<CrosstermBackend<W>>,
+    size: (u16, u16),
+    /// Last frame; absent while the content of the terminal is unknown.
+    shown: Option<Buffer>,
+}
+
+impl<W: Write> FrameWriter<W> {
+    /// Creates a writer for this number of columns and rows. The first frame clears the screen.
+    pub fn new(out: W, size: (u16, u16)) -> io::Result<Self> {
+        let viewport = Viewport::Fixed(Rect::new(0, 0, size.0, size.1));
+        let terminal = Terminal::with_options(CrosstermBackend::new(out), TerminalOptions { viewport })?;
+        Ok(Self { terminal, size, shown: None })
+    }
+
+    /// Draws a frame. Returns an error if writing to the terminal fails.
+    pub fn draw(&mut self, model: &Model) -> io::Result<()> {
+        view::draw(&mut self.terminal.get_frame(), model);
+        let next = self.terminal.current_buffer_mut();
+        let is_first = self.shown.is_none();
+        match &mut self.shown {
+            Some(shown) if shown.content == next.content => {
+                next.reset();
+                return Ok(());
+            }
+            Some(shown) => shown.content.clone_from(&next.content),
+            None => self.shown = Some(next.clone()),
+        }
+        queue!(self.terminal.backend_mut(), BeginSynchronizedUpdate)?;
+        if is_first {
+            queue!(self.terminal.backend_mut(), Clear(ClearType::All))?;
+        }
+        self.terminal.flush()?;
+        self.terminal.swap_buffers();
+        execute!(self.terminal.backend_mut(), EndSynchronizedUpdate)
+    }
+}
+
+struct Screen {
+    /// Absent until the first frame, and after another program has used the terminal.
+    writer: Option<FrameWriter<BufWriter<Stdout>>>,
+    title: String,
+    with_mouse: bool,
+    is_ours: bool,
+}
+
+fn render(mut screen: Screen, inbox: &mpsc::Receiver<RendererMessage>, gap: Duration) {
+    while let Ok(first) = inbox.recv() {
+        let mut newest = None;
+        for order in std::iter::once(first).chain(inbox.try_iter()) {
+            match order {
+                RendererMessage::Draw(model) => newest = Some(model),
+                other => screen.handle(other),
+            }
+        }
+        let Some(model) = newest.filter(|_| screen.is_ours) else { continue };
+        let begun = Instant::now();
+        if screen.draw(&model).is_err() {
+            // The terminal is closed. The core notices this when reading input.
+            return;
+        }
+        thread::sleep(gap.saturating_sub(begun.elapsed()));
+    }
+}
+
+impl Screen {
+    fn draw(&mut self, model: &Model) -> io::Result<()> {
+        if model.live.cluster.is_some() {
+            panic_if_wanted("renderer");
+        }
+        // The size may have changed since the model was last updated.
+        let size = crossterm::terminal::size().unwrap_or(model.size);
+        let writer = match self.writer.take().filter(|writer| writer.size == size) {
+            Some(writer) => writer,
+            None => FrameWriter::new(BufWriter::with_capacity(64 * 1024, io::stdout()), size)?,
+        };
+        self.writer.insert(writer).draw(model)
+    }
+
+    fn handle(&mut self, order: RendererMessage) {
+        // Ignore errors here, because drawing the next frame fails as well and reports them.
+        match order {
+            RendererMessage::Draw(_) => {}
+            RendererMessage::Copy(text) => {
+                let text: String = text.chars().take(COPY_MAX).collect();
+                let sequence = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
+                let _ = execute!(io::stdout(), Print(sequence));
+            }
+            RendererMessage::Leave(done) => {
+                self.is_ours = false;
+                leave();
+                let _ = done.send(());
+            }
+            RendererMessage::Reset { title } => {
+                (self.writer, self.title) = (None, title);
+                if self.is_ours {
+                    let _ = execute!(io::stdout(), SetTitle(&self.title));
+                }
+            }
+            RendererMessage::Enter => {
+                leave();
+                // The content of the terminal is unknown now.
+                self.writer = None;
+                let _ = enter(&self.title, self.with_mouse);
+                self.is_ours = true;
+            }
+        }
+    }
+}
+
+/// Reads the terminal in its own thread until the terminal is closed or the receiver is dropped.
+pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
+    thread::Builder::new().name("kr-tui-input".to_owned()).spawn(move || {
+        loop {
+            let Ok(event) = crossterm::event::read() else {
+                let _ = sender.blocking_send(Msg::Stop);
+                return;
+            };
+            if let Some(msg) = message(event)
+                && sender.blocking_send(msg).is_err()
+            {
+                return;
+            }
+        }
+    })?;
+    Ok(())
+}
+
+/// Converts a terminal event to a message; `None` for irrelevant events.
+fn message(event: Event) -> Option<Msg> {
+    match event {
+        Event::Key(key) if key.kind != KeyEventKind::Release => {
+            let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
+            let alt = key.modifiers.contains(KeyModifiers::ALT);
+            Some(Msg::Key(Key { code: key_code(key.code)?, ctrl, alt }))
+        }
+        Event::Mouse(mouse) => {
+            let what = match mouse.kind {
+                MouseEventKind::Down(MouseButton::Left) => MouseAction::Press,
+                MouseEventKind::ScrollUp => MouseAction::WheelUp,
+                MouseEventKind::ScrollDown => MouseAction::WheelDown,
+                _ => return None,
+            };
+            Some(Msg::Mouse(Mouse { what, column: mouse.column, row: mouse.row }))
+        }
+        Event::Paste(text) => Some(Msg::Paste(text)),
+        Event::Resize(columns, rows) => Some(Msg::Resize { columns, rows }),
+        Event::Key(_) | Event::FocusGained | Event::FocusLost => None,
+    }
+}
+
+/// Converts a key of the terminal; `None` if the program does not use it.
+fn key_code(code: crossterm::event::KeyCode) -> Option<KeyCode> {
+    use crossterm::event::KeyCode as Pressed;
+    Some(match code {
+        Pressed::Char(character) => KeyCode::Char(character),
+        Pressed::Enter => KeyCode::Enter,
+        Pressed::Esc => KeyCode::Esc,
+        Pressed::Tab => KeyCode::Tab,
+        Pressed::BackTab => KeyCode::BackTab,
+        Pressed::Backspace => KeyCode::Backspace,
+        Pressed::Delete => KeyCode::Delete,
+        Pressed::Up => KeyCode::Up,
+        Pressed::Down => KeyCode::Down,
+        Pressed::Left => KeyCode::Left,
+        Pressed::Right => KeyCode::Right,
+        Pressed::Home => KeyCode::Home,
+        Pressed::End => KeyCode::End,
+        Pressed::PageUp => KeyCode::PageUp,
+        Pressed::PageDown => KeyCode::PageDown,
+        _ => return None,
+    })
+}

@@ -1,0 +1,58 @@
+//! State of the menu of actions and of the dialogs that follow it. [`crate::update::change_dialog`] handles their keys.
+
+use super::form::{Form, FormKind};
+use super::{ChangeRequest, CommandResult, RiskLevel};
+
+/// Entry of the menu.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ActionEntry {
+    /// Title in the menu.
+    pub title: String,
+    /// Risk.
+    pub level: RiskLevel,
+    /// Next dialog.
+    pub begins: NextDialog,
+    /// Reason why the action is unavailable.
+    pub obstacle: Option<String>,
+}
+
+/// Dialog that follows a menu entry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NextDialog {
+    /// Confirmation of a complete change.
+    Change(ChangeRequest),
+    /// Form for the missing values.
+    Form(FormKind),
+}
+
+/// Change that is being confirmed or executed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Dialog {
+    /// Change to make.
+    pub change: ChangeRequest,
+    /// Form in which the change was typed. The user returns to it if the change is refused.
+    pub form: Option<Form>,
+    /// Progress of the dialog.
+    pub progress: ChangeProgress,
+    /// Result of the dry run.
+    pub tried: Option<CommandResult>,
+    /// Text to type as confirmation; without it, `y` is enough.
+    pub word: Option<String>,
+    /// Typed text.
+    pub typed: String,
+    /// Index of the first visible line.
+    pub top: usize,
+}
+
+/// Progress of a change in its dialog.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChangeProgress {
+    /// The dry run is running.
+    Trying,
+    /// Waiting for confirmation.
+    Asking,
+    /// The command is running.
+    Doing,
+    /// The command has ended.
+    Done(CommandResult),
+}

@@ -1,0 +1,392 @@
+//! Changes that can be made in the terminal UI. Each change runs a `kr` command, which is also shown in the `$` line.
+//! The command is responsible for questions, safety rules, the journal and undo.
+//!
+//! ```text
+//!  safe          one confirmation that shows the request and its effect or dry run
+//!  careful       a dry run, then the name of the resource must be typed
+//!  destructive   the same, and only if the context allows it
+//! ```
+//! Faults are injected into a development cluster without confirmation.
+
+pub mod dialog;
+pub mod form;
+mod warnings;
+
+use std::sync::Arc;
+
+use kr_client::admin::TopicPartition;
+use kr_monitor::format::words::{count_more, ids};
+use kr_monitor::lab::Fault;
+use kr_text::shell::{quoted, word};
+use kr_wire::ids::NodeId;
+
+kr_text::named_enum! {
+    /// Risk of a change.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum RiskLevel {
+        /// Injects or undoes a fault in a development cluster; no confirmation.
+        Lab = "fault",
+        /// Can be undone; one confirmation.
+        Reversible = "safe",
+        /// Affects resources in use; dry run and typed confirmation.
+        Risky = "careful",
+        /// Loses data permanently; like [`Self::Risky`], and only if the context allows it.
+        Destroys = "destructive",
+    }
+
+    /// Label in the menu.
+    pub fn sign;
+}
+
+/// Returns the argument of a fault's subcommand, which selects a node or all groups.
+fn fault_argument(fault: Fault, node: Option<NodeId>) -> Option<String> {
+    if fault == Fault::Rebalance { Some("--all".to_owned()) } else { node.map(|node| node.to_string()) }
+}
+
+/// Topic to create. The cluster decides the numbers that are absent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TopicDraft {
+    /// Name.
+    pub name: String,
+    /// Number of partitions.
+    pub partitions: Option<u32>,
+    /// Replication factor.
+    pub replicas: Option<u32>,
+    /// Configs as `KEY=VALUE`.
+    pub configs: Vec<String>,
+}
+
+impl TopicDraft {
+    /// Returns the options of `kr topic create`.
+    fn options(&self) -> Vec<String> {
+        let numbers = [("-p", self.partitions), ("-r", self.replicas)];
+        let numbers = numbers.into_iter().filter_map(|(option, number)| Some((option, number?.to_string())));
+        let configs = self.configs.iter().map(|pair| ("-C", pair.clone()));
+        numbers.chain(configs).flat_map(|(option, value)| [option.to_owned(), value]).collect()
+    }
+}
+
+/// Change with all its arguments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChangeRequest {
+    /// Elects the preferred leaders of these partitions.
+    ElectPreferred(Vec<TopicPartition>),
+    /// Elects any live replica as leader of an offline partition.
+    ElectUnclean(TopicPartition),
+    /// Assigns new replicas to a partition, preferred leader first.
+    Reassign(TopicPartition, Vec<NodeId>),
+    /// Moves all replicas away from a broker.
+    Drain(NodeId),
+    /// Resets the committed offsets of a group to a position such as `earliest`, `-1h` or an offset.
+    ResetOffsets(Arc<str>, String),
+    /// Creates a topic.
+    CreateTopic(TopicDraft),
+    /// Raises the number of partitions of a topic to this total.
+    AddPartitions(Arc<str>, u32),
+    /// Sets a config of a topic, or removes it.
+    EditConfig {
+        /// Topic name.
+        topic: Arc<str>,
+        /// Name of the config.
+        key: String,
+        /// New value; `None` restores the default.
+        value: Option<String>,
+    },
+    /// Aborts the hanging transaction that starts at this offset of a partition.
+    AbortTransaction(TopicPartition, i64),
+    /// Aborts the open transaction of a transactional id and fences its producer.
+    TerminateTransaction(Arc<str>),
+    /// Deletes a topic with its records.
+    DeleteTopic(Arc<str>),
+    /// Deletes a group with its offsets.
+    DeleteGroup(Arc<str>),
+    /// Injects or undoes a fault; `None` stands for all nodes.
+    Lab(Fault, Option<NodeId>),
+    /// Forces a group of the development cluster to rebalance.
+    Rebalance(Arc<str>),
+}
+
+/// Standard input of a command.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum CommandInput {
+    /// No input.
+    #[default]
+    Nothing,
+    /// Fixed text.
+    Text(String),
+    /// Output of another `kr` command with these arguments.
+    Of(Vec<String>),
+}
+
+/// A `kr` command.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Command {
+    /// Arguments after `kr`.
+    pub words: Vec<String>,
+    /// Standard input.
+    pub input: CommandInput,
+}
+
+/// Result of a command.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommandResult {
+    /// Exit code; 0 if the whole command succeeded.
+    pub code: u8,
+    /// Standard output.
+    pub output: String,
+    /// Standard error: questions, warnings, errors and hints.
+    pub said: String,
+    /// Text that the context requires as confirmation, if it was missing.
+    pub wanted: Option<String>,
+}
+
+impl ChangeRequest {
+    /// Risk of the change.
+    pub fn level(&self) -> RiskLevel {
+        match self {
+            Self::Lab(..) | Self::Rebalance(_) => RiskLevel::Lab,
+            Self::ElectPreferred(_) | Self::CreateTopic(_) => RiskLevel::Reversible,
+            Self::ElectUnclean(_)
+            | Self::Reassign(..)
+            | Self::Drain(_)
+            | Self::ResetOffsets(..)
+            | Self::AddPartitions(..)
+            | Self::EditConfig { .. }
+            | Self::AbortTransaction(..)
+            | Self::TerminateTransaction(_) => RiskLevel::Risky,
+            Self::DeleteTopic(_) | Self::DeleteGroup(_) => RiskLevel::Destroys,
+        }
+    }
+
+    /// Returns true if the confirmation shows a dry run of the command.
+    pub fn has_dry_run(&self) -> bool {
+        !matches!(self, Self::ElectPreferred(_) | Self::Lab(..) | Self::Rebalance(_))
+    }
+
+    /// Returns the question of the confirmation.
+    pub fn question(&self) -> String {
+        match self {
+            Self::ElectPreferred(partitions) => match &partitions[..] {
+                [partition] => format!("Elect the preferred leader of {partition}?"),
+                _ => format!("Elect preferred leaders of {} partitions?", partitions.len()),
+            },
+            Self::ElectUnclean(partition) => format!("Elect an unclean leader of {partition}?"),
+            Self::Reassign(partition, _) => format!("Move the replicas of {partition}?"),
+            Self::Drain(broker) => format!("Move all replicas away from broker {broker}?"),
+            Self::ResetOffsets(group, _) => format!("Reset the offsets of group {group}?"),
+            Self::CreateTopic(topic) => format!("Create topic {}?", topic.name),
+            Self::AddPartitions(topic, total) => format!("Grow topic {topic} to {total} partitions?"),
+            Self::EditConfig { topic, key, value: Some(_) } => format!("Set {key} of topic {topic}?"),
+            Self::EditConfig { topic, key, value: None } => {
+                format!("Restore the default {key} of topic {topic}?")
+            }
+            Self::AbortTransaction(partition, _) => format!("Abort the hanging transaction in {partition}?"),
+            Self::TerminateTransaction(id) => format!("Terminate the transaction of {id}?"),
+            Self::DeleteTopic(topic) => format!("Delete topic {topic} with its records?"),
+            Self::DeleteGroup(group) => format!("Delete group {group} with its offsets?"),
+            Self::Lab(fault, _) => format!("{}?", fault.verb()),
+            Self::Rebalance(group) => format!("Rebalance group {group}?"),
+        }
+    }
+
+    /// Returns a description of the request that will be sent.
+    pub fn request(&self) -> String {
+        match self {
+            Self::ElectPreferred(partitions) => {
+                let names: Vec<String> = partitions.iter().take(3).map(ToString::to_string).collect();
+                let rest = partitions.len().saturating_sub(names.len());
+                let rest = if rest > 0 { format!(" and {}", count_more(rest)) } else { String::new() };
+                format!("ElectLeaders PREFERRED for {}{rest}", names.join(", "))
+            }
+            Self::ElectUnclean(partition) => format!("ElectLeaders UNCLEAN for {partition}"),
+            Self::Reassign(partition, to) => format!("AlterPartitionReassignments {partition}: {}", ids(to)),
+            Self::Drain(_) => "AlterPartitionReassignments for each move below".to_owned(),
+            Self::ResetOffsets(group, _) => format!("OffsetCommit of group {group} for each line below"),
+            Self::CreateTopic(topic) => format!("CreateTopics {}", topic.name),
+            Self::AddPartitions(topic, _) => format!("CreatePartitions {topic}"),
+            Self::EditConfig { topic, .. } => format!("IncrementalAlterConfigs {topic}"),
+            Self::AbortTransaction(partition, _) => format!("WriteTxnMarkers ABORT for {partition}"),
+            Self::TerminateTransaction(id) => format!("InitProducerId {id}"),
+            Self::DeleteTopic(topic) => format!("DeleteTopics {topic}"),
+            Self::DeleteGroup(group) => format!("DeleteGroups {group}"),
+            Self::Lab(..) | Self::Rebalance(_) => {
+                "none: the process of the development cluster does it".to_owned()
+            }
+        }
+    }
+
+    /// Text to type as confirmation.
+    pub fn word(&self) -> Option<String> {
+        Some(match self {
+            Self::ElectPreferred(_) | Self::CreateTopic(_) | Self::Lab(..) | Self::Rebalance(_) => {
+                return None;
+            }
+            // Commands ask for the same names in protected contexts.
+            Self::ElectUnclean(partition) => partition.topic.to_string(),
+            Self::Reassign(partition, _) | Self::AbortTransaction(partition, _) => partition.to_string(),
+            Self::Drain(broker) => broker.to_string(),
+            Self::ResetOffsets(name, _)
+            | Self::AddPartitions(name, _)
+            | Self::EditConfig { topic: name, .. }
+            | Self::TerminateTransaction(name)
+            | Self::DeleteTopic(name)
+            | Self::DeleteGroup(name) => name.to_string(),
+        })
+    }
+
+    /// Returns the command that makes the change, or its dry run. `dev` is the name of the development cluster.
+    pub fn command(&self, is_trial: bool, dev: &str) -> Command {
+        let words = |verb: &str, names: &[String]| {
+            let mut words: Vec<String> = verb.split(' ').map(str::to_owned).collect();
+            words.extend(is_trial.then(|| "--dry-run".to_owned()));
+            // Names that start with a dash must not be parsed as options.
+            words.extend(names.iter().any(|name| name.starts_with('-')).then(|| "--".to_owned()));
+            words.extend(names.iter().cloned());
+            Command { words, input: CommandInput::Nothing }
+        };
+        let name = |name: &Arc<str>| [name.to_string()];
+        match self {
+            Self::ElectPreferred(partitions) => {
+                let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();
+                words("partition leaders elect --preferred", &names)
+            }
+            Self::ElectUnclean(partition) => {
+                words("partition leaders elect --unclean", &[partition.to_string()])
+            }
+            Self::Reassign(partition, to) => Command {
+                input: CommandInput::Text(plan(partition, to)),
+                ..words("reassign run --no-wait -", &[])
+            },
+            Self::Drain(broker) => {
+                let plan = format!("reassign plan drain {broker} --out -");
+                let plan = plan.split(' ').map(str::to_owned).collect();
+                Command { input: CommandInput::Of(plan), ..words("reassign run --no-wait -", &[]) }
+            }
+            Self::ResetOffsets(group, to) => {
+                let mut command = words("group reset --all-topics", &name(group));
+                command.words.insert(2, format!("--to={to}"));
+                command
+            }
+            Self::CreateTopic(topic) => {
+                let mut command = words("topic create", std::slice::from_ref(&topic.name));
+                command.words.splice(2..2, topic.options());
+                command
+            }
+            Self::AddPartitions(topic, total) => {
+                words("topic add-partitions", &[topic.to_string(), total.to_string()])
+            }
+            Self::EditConfig { topic, key, value } => match value {
+                Some(value) => words("topic config set", &[topic.to_string(), format!("{key}={value}")]),
+                None => words("topic config unset", &[topic.to_string(), key.clone()]),
+            },
+            Self::AbortTransaction(partition, offset) => {
+                words(&format!("txn abort --start-offset {offset}"), &[partition.to_string()])
+            }
+            Self::TerminateTransaction(id) => words("txn terminate", &name(id)),
+            Self::DeleteTopic(topic) => words("topic delete", &name(topic)),
+            Self::DeleteGroup(group) => words("group delete", &name(group)),
+            Self::Lab(fault, node) => {
+                let mut command = words(&format!("dev {}", fault.verb()), &[]);
+                command.words.extend(fault_argument(*fault, *node).into_iter().chain(name_option(dev)));
+                command
+            }
+            Self::Rebalance(group) => {
+                let mut command = words("dev rebalance", &name(group));
+                command.words.splice(2..2, name_option(dev));
+                command
+            }
+        }
+    }
+}
+
+/// Returns the option that selects a development cluster.
+fn name_option(dev: &str) -> Vec<String> {
+    if dev == "dev" { Vec::new() } else { vec!["--name".to_owned(), dev.to_owned()] }
+}
+
+impl Command {
+    /// Returns the command line to copy; `options` select the cluster.
+    pub fn line(&self, options: &str) -> String {
+        let line = |words: &[String]| {
+            let words: Vec<String> = words.iter().map(|text| word(text)).collect();
+            let options = if options.is_empty() { String::new() } else { format!(" {options}") };
+            format!("kr{options} {}", words.join(" "))
+        };
+        match &self.input {
+            CommandInput::Nothing => line(&self.words),
+            CommandInput::Text(text) => format!("echo {} | {}", quoted(text), line(&self.words)),
+            CommandInput::Of(words) => format!("{} | {}", line(words), line(&self.words)),
+        }
+    }
+}
+
+/// Returns a plan for one partition in the format of `kafka-reassign-partitions`.
+fn plan(topic_partition: &TopicPartition, to: &[NodeId]) -> String {
+    // Topic names contain only letters, digits, dots, dashes and underscores, so nothing must be escaped.
+    format!(
+        r#"{{"version":1,"partitions":[{{"topic":"{}","partition":{},"replicas":[{}]}}]}}"#,
+        topic_partition.topic,
+        topic_partition.partition,
+        ids(to)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::PartitionId;
+
+    use super::*;
+
+    fn line(change: &ChangeRequest, is_trial: bool) -> String {
+        change.command(is_trial, "dev").line("-c prod")
+    }
+
+    #[test]
+    fn changes_run_the_equivalent_commands() {
+        let partition = TopicPartition::new("orders", PartitionId(7));
+        let cases = [
+            (
+                ChangeRequest::ElectPreferred(vec![partition.clone()]),
+                "kr -c prod partition leaders elect --preferred orders-7",
+            ),
+            (
+                ChangeRequest::ElectUnclean(partition.clone()),
+                "kr -c prod partition leaders elect --unclean orders-7",
+            ),
+            (
+                ChangeRequest::Reassign(partition, vec![NodeId(2), NodeId(3)]),
+                r#"echo '{"version":1,"partitions":[{"topic":"orders","partition":7,"replicas":[2,3]}]}' | kr -c prod reassign run --no-wait -"#,
+            ),
+            (
+                ChangeRequest::Drain(NodeId(3)),
+                "kr -c prod reassign plan drain 3 --out - | kr -c prod reassign run --no-wait -",
+            ),
+            (
+                ChangeRequest::ResetOffsets("billing".into(), "-1h".to_owned()),
+                "kr -c prod group reset --to=-1h --all-topics billing",
+            ),
+            (ChangeRequest::DeleteTopic("a b".into()), "kr -c prod topic delete 'a b'"),
+            (ChangeRequest::DeleteGroup("-x".into()), "kr -c prod group delete -- -x"),
+        ];
+        for (change, wanted) in cases {
+            assert_eq!(line(&change, false), wanted);
+        }
+        assert_eq!(
+            line(&ChangeRequest::DeleteGroup("-x".into()), true),
+            "kr -c prod group delete --dry-run -- -x"
+        );
+        let kill = ChangeRequest::Lab(Fault::Kill, Some(NodeId(2)));
+        assert_eq!(kill.command(false, "mine").line(""), "kr dev kill 2 --name mine");
+        let all = ChangeRequest::Lab(Fault::Rebalance, None);
+        assert_eq!(all.command(false, "dev").line(""), "kr dev rebalance --all");
+        let one = ChangeRequest::Rebalance("-x".into());
+        assert_eq!(one.command(false, "mine").line(""), "kr dev rebalance --name mine -- -x");
+    }
+
+    #[test]
+    fn riskier_changes_need_stronger_confirmation() {
+        let delete = ChangeRequest::DeleteTopic("orders".into());
+        assert_eq!((delete.level(), delete.word().as_deref()), (RiskLevel::Destroys, Some("orders")));
+        assert_eq!(ChangeRequest::ElectPreferred(Vec::new()).word(), None);
+    }
+}

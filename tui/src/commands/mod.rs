@@ -1,0 +1,677 @@
+//! Table of commands: name, title, keys, availability and risk. The help, the command palette and the key hints are
+//! generated from it, and keys are looked up in it.
+
+pub mod key_names;
+
+pub use key_names::parse_key;
+use kr_monitor::event::scope::Scope;
+use kr_monitor::lab::Fault;
+use kr_monitor::recording::input::Key;
+
+use crate::model::{Model, Page, Screen};
+use crate::tables::Entity;
+
+/// Action of a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum CommandAction {
+    /// Moves the cursor, or scrolls the detail, by rows.
+    Move(isize),
+    /// Moves the cursor by pages.
+    MovePage(isize),
+    /// Moves to the first row.
+    First,
+    /// Moves to the last row.
+    Last,
+    /// Opens the selected row.
+    Open,
+    /// Returns to the parent page.
+    Back,
+    /// Opens a screen.
+    Go(Screen),
+    /// Returns to the previous page.
+    Previous,
+    /// Moves the focus to the other pane.
+    NextPane,
+    /// Enlarges the pane to the whole page.
+    Zoom,
+    /// Edits the filter of the list.
+    Filter,
+    /// Selects the column to sort by.
+    Sort,
+    /// Reverses the sort order.
+    Reverse,
+    /// Shows or hides columns.
+    Columns,
+    /// Pauses or resumes updates of the screen.
+    Pause,
+    /// Returns to the current state.
+    Live,
+    /// Moves back or forward in time by columns of the timeline.
+    Column(i64),
+    /// Moves to the previous event.
+    EventBefore,
+    /// Moves to the next event.
+    NextEvent,
+    /// Shows the cluster at the time of the selected event.
+    Moment,
+    /// Sets or removes a bookmark at this time.
+    Bookmark,
+    /// Shows information about the recording.
+    Recording,
+    /// Marks the selected row.
+    Mark,
+    /// Marks all visible rows.
+    MarkAll,
+    /// Explains the state of a partition or a group.
+    Explain,
+    /// Shows the leader epochs.
+    History,
+    /// Shows the events of the selected row.
+    EventsOf,
+    /// Shows the newest records of a topic or partition.
+    Records,
+    /// Runs a command of the records page.
+    Browse(RecordAction),
+    /// Opens the list of contexts.
+    Contexts,
+    /// Opens the actions for the selected row.
+    Actions,
+    /// Injects or undoes a fault on the selected node.
+    InjectFault(Fault),
+    /// Resumes or starts the selected node.
+    BringBack,
+    /// Starts or stops the probe.
+    Probe,
+    /// Opens the page of the selected topic.
+    DescribeTopic,
+    /// Opens the form for a new topic.
+    CreateTopic,
+    /// Opens the form for more partitions of the selected topic.
+    AddPartitions,
+    /// Opens the form for a config of the selected topic.
+    EditConfig,
+    /// Elects preferred leaders.
+    ElectPreferred,
+    /// Polls everything now.
+    Refresh,
+    /// Copies the equivalent command line.
+    CopyCliEquivalent,
+    /// Copies the name of the selected row.
+    CopyName,
+    /// Exports the page to a file.
+    Export,
+    /// Opens the command palette.
+    Palette,
+    /// Opens the list of keys.
+    Help,
+    /// Shows the log of requests.
+    Calls,
+    /// Switches the colour theme.
+    Theme,
+    /// Suspends the program, as Ctrl-Z does in a shell.
+    Suspend,
+    /// Quits.
+    Quit,
+}
+
+/// Action of a command on the records page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum RecordAction {
+    /// Edits the text or expression to search for.
+    Search,
+    /// Edits the start position.
+    From,
+    /// Starts or stops following new records.
+    Follow,
+    /// Shows the page of older records.
+    Older,
+    /// Shows the page of newer records.
+    Newer,
+    /// Extends the search from a partition to its topic.
+    AllPartitions,
+    /// Shows or hides records of open and aborted transactions.
+    Uncommitted,
+    /// Shows keys and values with a schema as they are stored, or decoded again.
+    Raw,
+    /// Copies the value of the selected record.
+    CopyValue,
+    /// Copies the selected record as JSON.
+    CopyRecord,
+}
+
+kr_text::named_enum! {
+    /// Risk of a command.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum CommandRisk {
+        /// Changes nothing (L0).
+        Looks = "changes nothing",
+        /// Injects or undoes a fault in a development cluster, without confirmation.
+        Lab = "without confirmation",
+        /// Can be undone; asks once (L1).
+        Reversible = "asks first; can be undone",
+        /// Opens a choice of changes, each with its own confirmation (L1 to L3).
+        Asks = "each asks first",
+    }
+
+    /// Describes the risk for the help.
+    pub fn words;
+}
+
+/// Command of the terminal UI.
+pub struct Command {
+    /// Action.
+    pub what: CommandAction,
+    /// Name in the command palette.
+    pub name: &'static str,
+    /// Description for the help.
+    pub title: &'static str,
+    /// Keys in the notation of [`parse_key`].
+    pub keys: &'static [&'static str],
+    /// Returns true if the command is available now.
+    pub is_possible: fn(&Model) -> bool,
+    /// Risk.
+    pub danger: CommandRisk,
+    /// Label in the key hints; absent if the command is not listed there.
+    pub hint: Option<&'static str>,
+    /// Heading in the help.
+    pub group: &'static str,
+}
+
+const fn command(
+    what: CommandAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    group: &'static str,
+    title: &'static str,
+) -> Command {
+    Command { what, name, title, keys, is_possible: |_| true, danger: CommandRisk::Looks, hint: None, group }
+}
+
+/// Creates the command that opens a screen.
+const fn open_screen(
+    screen: Screen,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    command(CommandAction::Go(screen), name, keys, OPEN, title)
+}
+
+/// Creates a command that opens the form for a change.
+const fn open_form(
+    what: CommandAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    Command { danger: CommandRisk::Asks, ..command(what, name, keys, CHANGE, title) }
+}
+
+/// Creates a command of the Lab that injects or undoes a fault.
+const fn inject_fault(
+    fault: Fault,
+    name: &'static str,
+    keys: &'static [&'static str],
+    hint: &'static str,
+    title: &'static str,
+) -> Command {
+    of_lab(CommandAction::InjectFault(fault), name, keys, hint, title)
+}
+
+/// Creates a command of the Lab.
+const fn of_lab(
+    what: CommandAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    hint: &'static str,
+    title: &'static str,
+) -> Command {
+    let command = command(what, name, keys, LAB, title);
+    Command { danger: CommandRisk::Lab, hint: Some(hint), is_possible: is_in_lab, ..command }
+}
+
+/// Creates a command of the list of records.
+const fn of_records(
+    action: RecordAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    command(CommandAction::Browse(action), name, keys, RECORDS, title).when(Model::lists_records)
+}
+
+impl Command {
+    const fn hint(self, hint: &'static str) -> Self {
+        Self { hint: Some(hint), ..self }
+    }
+
+    const fn when(self, is_possible: fn(&Model) -> bool) -> Self {
+        Self { is_possible, ..self }
+    }
+
+    /// Returns true if the key runs this command.
+    pub fn has_key(&self, key: Key) -> bool {
+        self.keys.iter().any(|text| parse_key(text) == Some(key))
+    }
+}
+
+const MOVE: &str = "Move";
+const OPEN: &str = "Pages";
+const TIME: &str = "Time travel";
+const RECORDS: &str = "Records";
+const LIST: &str = "Lists";
+const VIEW: &str = "View";
+const CHANGE: &str = "Actions";
+const LAB: &str = "Lab (development clusters)";
+const PROGRAM: &str = "Program";
+
+/// All commands, in the order of the help and the key hints.
+pub static COMMANDS: &[Command] = &[
+    command(
+        CommandAction::Open,
+        "open",
+        &["enter", "right", "l"],
+        OPEN,
+        "open the selected row, expand events, or go from an event to its resource",
+    )
+    .hint("open")
+    .when(can_open),
+    command(CommandAction::Back, "back", &["esc", "left", "backspace"], OPEN, "go back")
+        .hint("back")
+        .when(|model| model.path.len() > 1 || !model.list().filter.is_empty() || model.in_detail),
+    open_screen(
+        Screen::Pulse,
+        "pulse",
+        &["1"],
+        "overview: health, quorum, brokers, worst partitions, events",
+    ),
+    open_screen(Screen::Quorum, "quorum", &["2"], "the metadata quorum: active controller, epoch, voters"),
+    open_screen(Screen::Brokers, "brokers", &["3"], "brokers: state, leaders, replicas"),
+    open_screen(Screen::Topics, "topics", &["4"], "topics"),
+    open_screen(Screen::Partitions, "partitions", &["5"], "partitions: leader, epoch, ISR, lag"),
+    open_screen(
+        Screen::Groups,
+        "groups",
+        &["6"],
+        "groups: status, lag in records and time; enter shows the owner of each partition",
+    ),
+    open_screen(
+        Screen::Events,
+        "events",
+        &["7"],
+        "events: changes of leaders, ISRs, brokers, controllers, topics, configs",
+    ),
+    open_screen(
+        Screen::Lab,
+        "lab",
+        &["8"],
+        "the lab: inject faults into a development cluster and watch the effects",
+    )
+    .when(|model| model.settings.has_lab),
+    open_screen(Screen::Transactions, "transactions", &["9"], "transactions (txn): open, hanging, abort"),
+    open_screen(Screen::Acls, "acls", &["0"], "ACLs: the permissions of each principal"),
+    command(
+        CommandAction::DescribeTopic,
+        "describe-topic",
+        &["d"],
+        OPEN,
+        "the topic's throughput, groups and configs",
+    )
+    .hint("topic")
+    .when(|model| model.subject_topic().is_some() && !matches!(model.page(), Page::Detail(Entity::Topic(_)))),
+    command(CommandAction::Previous, "previous", &["-"], OPEN, "previous page")
+        .when(|m| m.previous.is_some()),
+    command(
+        CommandAction::Column(-1),
+        "earlier",
+        &["["],
+        TIME,
+        "go back by one column of the timeline (pauses)",
+    ),
+    command(CommandAction::Column(1), "later", &["]"], TIME, "go forward by one column of the timeline")
+        .when(is_held),
+    command(
+        CommandAction::EventBefore,
+        "event-before",
+        &["{"],
+        TIME,
+        "go to the previous event or bookmark (pauses)",
+    ),
+    command(CommandAction::NextEvent, "next-event", &["}"], TIME, "go to the next event or bookmark")
+        .when(is_held),
+    // This entry must precede the command for the last row, which has the same key while the screen is live.
+    command(
+        CommandAction::Live,
+        "live",
+        &["end"],
+        TIME,
+        "return to the present, or go to the end of a recording",
+    )
+    .when(is_held),
+    command(
+        CommandAction::Moment,
+        "moment",
+        &["t"],
+        TIME,
+        "show the cluster at the moment of the event (pauses)",
+    )
+    .when(|model| matches!(model.subject(), Some(Entity::Event(_)))),
+    command(CommandAction::Bookmark, "bookmark", &["b"], TIME, "set or remove a bookmark at this moment"),
+    command(
+        CommandAction::Recording,
+        "recording",
+        &["w"],
+        TIME,
+        "show, start or stop the recording of this session",
+    ),
+    command(CommandAction::Move(1), "down", &["down", "j"], MOVE, "next row"),
+    command(CommandAction::Move(-1), "up", &["up", "k"], MOVE, "previous row"),
+    command(CommandAction::MovePage(1), "page-down", &["pagedown", "ctrl-d"], MOVE, "next page"),
+    command(CommandAction::MovePage(-1), "page-up", &["pageup", "ctrl-u"], MOVE, "previous page of rows"),
+    command(
+        CommandAction::First,
+        "first",
+        &["g", "home"],
+        MOVE,
+        "first row; the selection then follows the top",
+    ),
+    command(CommandAction::Last, "last", &["G", "end"], MOVE, "last row"),
+    command(
+        CommandAction::NextPane,
+        "pane",
+        &["tab", "backtab"],
+        MOVE,
+        "switch between the list and its detail",
+    )
+    .when(has_two_panes),
+    command(
+        CommandAction::Zoom,
+        "zoom",
+        &["z"],
+        MOVE,
+        "enlarge the pane, or show or hide the selected record; again to undo",
+    )
+    .when(|model| has_two_panes(model) || model.lists_records()),
+    of_records(
+        RecordAction::Search,
+        "search",
+        &["/"],
+        "search records for text or a --where expression; esc stops",
+    )
+    .hint("search"),
+    of_records(RecordAction::From, "from", &["t"], "read records from a time or an offset").hint("from"),
+    of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
+    of_records(RecordAction::CopyValue, "copy-value", &["c"], "copy the value of the record")
+        .hint("copy")
+        .when(shows_records),
+    of_records(RecordAction::CopyRecord, "copy-record", &["J"], "copy the whole record as JSON")
+        .hint("copy all")
+        .when(shows_records),
+    of_records(RecordAction::Older, "older", &["o"], "page of older records").hint("older"),
+    of_records(RecordAction::Newer, "newer", &["n"], "page of newer records").hint("newer"),
+    of_records(
+        RecordAction::AllPartitions,
+        "all-partitions",
+        &["a"],
+        "records of all partitions of the topic",
+    )
+    .hint("all partitions")
+    .when(
+        |model| matches!(model.page(), Page::Detail(Entity::Records(source)) if source.partition.is_some()),
+    ),
+    of_records(
+        RecordAction::Uncommitted,
+        "uncommitted",
+        &["u"],
+        "show or hide records of open and aborted transactions",
+    ),
+    of_records(RecordAction::Raw, "raw", &["v"], "show stored bytes, or decode them with their schemas"),
+    command(
+        CommandAction::Records,
+        "records",
+        &["r"],
+        RECORDS,
+        "newest records of the selected topic or partition, or `:records TOPIC`",
+    )
+    .hint("records")
+    .when(|model| model.subject_records().is_some()),
+    command(
+        CommandAction::Explain,
+        "explain",
+        &["e"],
+        VIEW,
+        "explain a partition, or why a group is stuck, slow or rebalancing",
+    )
+    .hint("explain")
+    .when(can_explain),
+    command(CommandAction::History, "history", &["h"], VIEW, "refresh the leader epochs of the partition")
+        .hint("epochs")
+        .when(|model| model.subject_partition().is_some()),
+    command(CommandAction::EventsOf, "events-of", &["E"], VIEW, "events of the selected row")
+        .when(|model| model.screen() != Screen::Events && scope_of(model).is_some()),
+    command(CommandAction::Pause, "pause", &["space"], VIEW, "pause the display; again to go live")
+        .hint("pause"),
+    command(CommandAction::Refresh, "refresh", &["ctrl-r"], VIEW, "refresh everything"),
+    command(
+        CommandAction::Calls,
+        "calls",
+        &["@"],
+        VIEW,
+        "requests sent by this screen, with size and duration",
+    ),
+    command(
+        CommandAction::Filter,
+        "filter",
+        &["/"],
+        LIST,
+        "filter the list by text or by fields: isr<rf  topic~pay",
+    )
+    .hint("filter")
+    .when(has_list),
+    command(CommandAction::Sort, "sort", &["s"], LIST, "choose the column to sort by")
+        .hint("sort")
+        .when(has_list),
+    command(CommandAction::Reverse, "reverse", &["S"], LIST, "reverse the order")
+        .when(|model| has_list(model) && model.list().sort.is_some()),
+    command(
+        CommandAction::Columns,
+        "columns",
+        &["c"],
+        LIST,
+        "show or hide columns (+3 above a list: 3 do not fit)",
+    )
+    .hint("columns")
+    .when(has_list),
+    command(CommandAction::Mark, "mark", &["m"], LIST, "mark or unmark the row").when(has_partitions),
+    command(CommandAction::MarkAll, "mark-all", &["M"], LIST, "mark or unmark all listed rows")
+        .when(has_partitions),
+    command(CommandAction::Export, "export", &["x"], VIEW, "export the page as SVG, HTML, text, CSV or JSON"),
+    Command {
+        danger: CommandRisk::Reversible,
+        ..command(
+            CommandAction::ElectPreferred,
+            "elect-preferred",
+            &["p"],
+            CHANGE,
+            "elect the preferred leaders of the marked partitions, or of this one",
+        )
+        .when(|model| !model.settings.is_read_only && !model.electable().is_empty())
+    },
+    Command {
+        danger: CommandRisk::Asks,
+        ..command(
+            CommandAction::Actions,
+            "act",
+            &["!"],
+            CHANGE,
+            "actions for the selected row, with their risk",
+        )
+        .hint("act")
+        .when(|model| {
+            model.subject().is_some_and(|entity| !matches!(entity, Entity::Event(_) | Entity::Acl(_)))
+                && !shows_records(model)
+        })
+    },
+    open_form(CommandAction::CreateTopic, "create-topic", &["n"], "create a new topic"),
+    open_form(CommandAction::AddPartitions, "add-partitions", &["a"], "add partitions to the topic")
+        .when(|model| model.subject_topic().is_some()),
+    open_form(CommandAction::EditConfig, "edit-config", &["="], "set or remove a config of the topic")
+        .when(|model| model.subject_topic().is_some()),
+    inject_fault(Fault::Kill, "kill", &["K"], "kill", "kill the node (SIGKILL)"),
+    inject_fault(Fault::Pause, "freeze", &["P"], "pause", "pause the node (SIGSTOP)"),
+    inject_fault(Fault::Partition, "cut-off", &["C"], "isolate", "isolate the node from all other nodes"),
+    inject_fault(Fault::Stop, "shut-down", &["O"], "stop", "shut the node down cleanly"),
+    of_lab(CommandAction::BringBack, "bring-back", &["U"], "resume", "resume or start the node"),
+    inject_fault(
+        Fault::Heal,
+        "heal",
+        &["H"],
+        "heal",
+        "undo all faults: restore links and disks, resume and start nodes",
+    ),
+    of_lab(
+        CommandAction::Probe,
+        "probe",
+        &["L"],
+        "probe",
+        "start or stop the probe, which writes records and reads them back",
+    ),
+    inject_fault(
+        Fault::PowerOff,
+        "power-off",
+        &["X"],
+        "power off",
+        "kill the node and drop its unflushed data",
+    ),
+    inject_fault(Fault::Slow, "slow", &["W"], "slow", "delay the links of the node"),
+    inject_fault(Fault::FillDisk, "fill-disk", &["F"], "fill disk", "fill the disk of the node"),
+    inject_fault(Fault::FailDisk, "fail-disk", &["D"], "break disk", "make the disk of the node fail"),
+    inject_fault(Fault::Rebalance, "rebalance", &["R"], "rebalance", "force all groups to rebalance"),
+    command(
+        CommandAction::CopyCliEquivalent,
+        "copy-command",
+        &["y"],
+        PROGRAM,
+        "copy the command of the $ line, which prints the same",
+    ),
+    command(CommandAction::CopyName, "copy-name", &["Y"], PROGRAM, "copy the name of the selected row")
+        .when(|model| model.subject().is_some()),
+    command(
+        CommandAction::Palette,
+        "palette",
+        &[":"],
+        PROGRAM,
+        "find a command, or go to `topic orders`, `broker 3`",
+    ),
+    command(
+        CommandAction::Contexts,
+        "ctx",
+        &["ctrl-x"],
+        PROGRAM,
+        "switch to another context (cluster), or `:ctx NAME`",
+    ),
+    command(CommandAction::Help, "help", &["?"], PROGRAM, "this list of keys").hint("help"),
+    command(CommandAction::Theme, "theme", &["T"], PROGRAM, "next color theme"),
+    command(CommandAction::Suspend, "suspend", &["ctrl-z"], PROGRAM, "suspend; return with `fg`"),
+    command(CommandAction::Quit, "quit", &["q", "ctrl-c"], PROGRAM, "quit").hint("quit"),
+];
+
+/// Returns the command of a key if it is available now.
+pub fn of_key(model: &Model, key: Key) -> Option<&'static Command> {
+    COMMANDS.iter().find(|command| command.has_key(key) && (command.is_possible)(model))
+}
+
+/// Scope that limits events to the selected row.
+pub fn scope_of(model: &Model) -> Option<kr_monitor::event::scope::Scope> {
+    match model.subject()? {
+        Entity::Broker(id) | Entity::Voter(id) => Some(Scope::Broker(*id)),
+        Entity::Topic(name) => Some(Scope::Topic(name.clone())),
+        Entity::Partition(partition) | Entity::Record(partition, _) => {
+            Some(Scope::Partition(partition.clone()))
+        }
+        Entity::Records(source) => Some(
+            source.topic_partition().map_or_else(|| Scope::Topic(source.topic.clone()), Scope::Partition),
+        ),
+        Entity::Group(_) | Entity::Event(_) | Entity::Transaction(_) | Entity::Acl(_) => None,
+    }
+}
+
+fn can_open(model: &Model) -> bool {
+    match model.page() {
+        Page::List { .. } => model.list().cursor.is_some(),
+        Page::Detail(Entity::Event(number)) => {
+            model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
+        }
+        Page::Detail(Entity::Topic(_)) => true,
+        Page::Detail(Entity::Records(_)) => model.records.as_ref().is_some_and(|browser| browser.count() > 0),
+        Page::Detail(_) => false,
+    }
+}
+
+fn shows_records(model: &Model) -> bool {
+    matches!(model.page(), Page::Detail(Entity::Records(_) | Entity::Record(..)))
+}
+
+fn is_held(model: &Model) -> bool {
+    model.frozen.is_some()
+}
+
+fn is_in_lab(model: &Model) -> bool {
+    let is_open = matches!(model.page(), Page::List { screen: Screen::Lab, .. });
+    is_open && model.settings.has_lab && !model.settings.is_read_only
+}
+
+fn has_list(model: &Model) -> bool {
+    matches!(model.page(), Page::List { screen, .. } if !matches!(screen, Screen::Pulse | Screen::Lab))
+}
+
+fn has_partitions(model: &Model) -> bool {
+    matches!(model.page(), Page::List { screen: Screen::Partitions, .. })
+}
+
+fn can_explain(model: &Model) -> bool {
+    let is_explained = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Group(_)));
+    !is_explained
+        && (model.subject_partition().is_some() || matches!(model.subject(), Some(Entity::Group(_))))
+}
+
+fn has_two_panes(model: &Model) -> bool {
+    if model.lists_records() {
+        return crate::layout::records::RecordPanes::of(model).record.is_some();
+    }
+    let is_zoomed_list = model.is_zoomed;
+    crate::layout::Areas::of(model).is_some_and(|layout| layout.detail.is_some() || is_zoomed_list)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    /// Keys with a second meaning while the screen is paused, or on the records page.
+    const SHARED: [&str; 6] = ["end", "/", "t", "c", "n", "a"];
+
+    #[test]
+    fn every_key_belongs_to_one_command() {
+        let mut owners: BTreeMap<&str, &str> = BTreeMap::new();
+        for command in COMMANDS {
+            for key in command.keys.iter().filter(|key| !SHARED.contains(key)) {
+                let other = owners.insert(key, command.name);
+                assert_eq!(other, None, "{key} is also the key of {}", command.name);
+            }
+        }
+    }
+
+    #[test]
+    fn every_key_is_valid_and_every_name_is_unique() {
+        let mut names = std::collections::BTreeSet::new();
+        for command in COMMANDS {
+            assert!(names.insert(command.name), "{} is not unique", command.name);
+            assert!(!command.keys.is_empty(), "{} has no key", command.name);
+            for key in command.keys {
+                assert!(parse_key(key).is_some(), "{key} of {} is not a valid key", command.name);
+            }
+        }
+    }
+}

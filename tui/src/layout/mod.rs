@@ -1,0 +1,302 @@
+//! Areas of the panes, calculated from the size of the screen and the page. Drawing, scrolling and mouse handling use
+//! the same rectangles.
+//!
+//! ```text
+//!  header
+//!  tabs, or the path to the page
+//!  +- main -----------++- detail ----+     from 100 columns
+//!  +------------------++-------------+
+//!  +- events ---------++- timeline --+     from 140 columns and 40 rows
+//!  +------------------++-------------+
+//!  $ the equivalent command
+//!  key hints
+//! ```
+
+pub mod records;
+
+use ratatui::layout::Constraint::{self, Fill, Length};
+use ratatui::layout::{Layout, Margin, Rect};
+
+use crate::model::{Model, Page, Screen, overview};
+use crate::tables::Entity;
+
+/// Minimum width. Smaller screens show a few lines of text.
+pub const MIN_COLUMNS: u16 = 60;
+/// Minimum height. Smaller screens show a few lines of text.
+pub const MIN_ROWS: u16 = 15;
+/// Space that the border and the padding of a pane take on each side.
+pub const PANE_MARGIN: Margin = Margin::new(2, 1);
+/// Width of the names of the timeline's lanes.
+pub const LANE_NAME_WIDTH: u16 = 15;
+/// Width of the totals of the timeline's lanes.
+const LANE_TOTAL_WIDTH: u16 = 7;
+/// Minimum width to show the detail beside the list.
+const TWO_PANES: u16 = 100;
+/// Minimum size to show events and timeline below the list.
+const THREE_PANES: (u16, u16) = (140, 40);
+/// Height of the timeline with all its lanes, and of the events beside it.
+const TIMELINE_ROWS: u16 = 7;
+/// Width of the brokers on a narrow overview: enough for state, leaders and replicas that are out of sync.
+const BROKERS_WIDTH: u16 = 35;
+/// Rows that a table in a pane needs besides its data: two borders and the headings.
+const TABLE_FRAME_ROWS: u16 = 3;
+
+/// The rectangles of a frame.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Areas {
+    /// Line at the top.
+    pub header: Rect,
+    /// Screens, or the path to the page.
+    pub tabs: Rect,
+    /// List, or the detail if that is the page.
+    pub main: Rect,
+    /// Detail beside the list.
+    pub detail: Option<Rect>,
+    /// Newest events.
+    pub events: Option<Rect>,
+    /// Timeline.
+    pub timeline: Option<Rect>,
+    /// Equivalent command.
+    pub cli_equivalent: Rect,
+    /// Key hints.
+    pub footer: Rect,
+}
+
+impl Areas {
+    /// Returns the rectangles, or `None` if the screen is too small for panes.
+    pub fn of(model: &Model) -> Option<Self> {
+        let (width, height) = model.size;
+        if width < MIN_COLUMNS || height < MIN_ROWS {
+            return None;
+        }
+        let [header, tabs, main, cli_equivalent, footer] =
+            rows(Rect::new(0, 0, width, height), [Length(1), Length(1), Fill(1), Length(1), Length(1)]);
+        let mut areas = Self { header, tabs, main, cli_equivalent, footer, ..Self::default() };
+        match model.page() {
+            Page::List { screen: Screen::Pulse, .. } => {
+                let panes = pulse(model, main);
+                (areas.events, areas.timeline) = (panes.events, panes.timeline);
+            }
+            Page::List { screen: Screen::Lab, .. } => {}
+            Page::Detail(Entity::Records(_) | Entity::Record(..)) => {}
+            _ => areas.split_main(model),
+        }
+        Some(areas)
+    }
+
+    fn split_main(&mut self, model: &Model) {
+        let (width, height) = model.size;
+        if width >= THREE_PANES.0 && height >= THREE_PANES.1 && !model.is_zoomed {
+            let [main, strip] = rows(self.main, [Fill(1), Length(TIMELINE_ROWS)]);
+            let [events, timeline] = columns(strip, [Fill(3), Fill(2)]);
+            self.main = main;
+            (self.events, self.timeline) = match model.screen() {
+                Screen::Events => (None, Some(strip)),
+                _ => (Some(events), Some(timeline)),
+            };
+        }
+        let has_detail = matches!(model.page(), Page::List { .. }) && width >= TWO_PANES;
+        (self.main, self.detail) = match (has_detail, model.is_zoomed, model.in_detail) {
+            (true, false, _) => {
+                let [list, detail] = columns(self.main, [Fill(1), Length((width / 5 * 2).clamp(44, 90))]);
+                (list, Some(detail))
+            }
+            (true, true, true) => (Rect { width: 0, ..self.main }, Some(self.main)),
+            _ => (self.main, None),
+        };
+    }
+
+    /// Returns the rows of the list, without the border of its pane and its column headings.
+    pub fn list(&self, model: &Model) -> Rect {
+        let pane = match model.page() {
+            Page::List { screen: Screen::Pulse, .. } => pulse(model, self.main).worst,
+            Page::List { screen: Screen::Lab, .. } => lab(self.main).nodes,
+            _ => self.main,
+        };
+        // A pane is left out or hidden by the zoom if it has no width.
+        let inner = Rect { width: pane.width.max(2), ..pane }.inner(Margin::new(1, 1));
+        below(inner, 1 + list_head_rows(model))
+    }
+}
+
+fn rows<const N: usize>(area: Rect, heights: [Constraint; N]) -> [Rect; N] {
+    Layout::vertical(heights).areas(area)
+}
+
+fn columns<const N: usize>(area: Rect, widths: [Constraint; N]) -> [Rect; N] {
+    Layout::horizontal(widths).areas(area)
+}
+
+/// Returns an area without its first rows.
+pub fn below(area: Rect, rows: u16) -> Rect {
+    let rows = rows.min(area.height);
+    Rect { y: area.y + rows, height: area.height - rows, ..area }
+}
+
+/// Returns the width of the lanes of a timeline in this pane. Names are on the left and totals on the right.
+pub fn lane_columns(pane: Rect) -> usize {
+    usize::from(pane.width.saturating_sub(2 * PANE_MARGIN.horizontal + LANE_NAME_WIDTH + LANE_TOTAL_WIDTH))
+}
+
+/// Returns the width of the page's timeline, or of one as wide as the screen if the page has none.
+pub fn timeline_columns(model: &Model) -> usize {
+    let area = Areas::of(model).and_then(|layout| layout.timeline);
+    lane_columns(area.unwrap_or(Rect::new(0, 0, model.size.0, 1)))
+}
+
+/// Returns the number of lines above the list of a screen.
+pub fn list_head_rows(model: &Model) -> u16 {
+    match model.screen() {
+        Screen::Quorum => 4,
+        _ => 0,
+    }
+}
+
+/// Panes of the Pulse page. Those without a height are left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pulse {
+    /// Numbers of unhealthy partitions, and alarms.
+    pub health: Rect,
+    /// Controller quorum.
+    pub quorum: Rect,
+    /// Brokers.
+    pub brokers: Rect,
+    /// Groups.
+    pub groups: Rect,
+    /// Partitions with the worst health.
+    pub worst: Rect,
+    /// Newest events.
+    pub events: Option<Rect>,
+    /// Timeline.
+    pub timeline: Option<Rect>,
+}
+
+/// Returns the panes of the Pulse page. Unhealthy partitions get their first rows before brokers and groups, and
+/// events get what remains.
+pub fn pulse(model: &Model, body: Rect) -> Pulse {
+    let cluster = model.cluster_state();
+    let table = |rows: usize| TABLE_FRAME_ROWS + rows.min(200) as u16;
+    let worst_wanted = match (model.list().rows.len(), cluster.diagnosis.gaps().len()) {
+        (0, 0) if overview::doubt(cluster).is_none() => 0,
+        // A gap is a sentence that may take two rows.
+        (0, gaps) => table(2 * gaps),
+        (rows, _) => table(rows),
+    };
+    let worst_least = worst_wanted.min(table(3));
+    let groups = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+    let top = if body.height < 26 { 5 } else { 9 };
+    let rest = body.height.saturating_sub(top);
+    let share = if worst_wanted == 0 { rest / 2 } else { rest / 3 };
+    let middle = table(cluster.brokers().len().max(groups).max(2))
+        .min(share.max(table(6)))
+        .min(rest.saturating_sub(worst_least));
+    let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
+    let rest = rest - middle;
+    let history = match rest.saturating_sub(worst_least) {
+        spare if spare < table(2) => 0,
+        spare => spare.min(TIMELINE_ROWS).max(rest.saturating_sub(worst_wanted)),
+    };
+    let (middle, worst) =
+        if worst_wanted == 0 { (middle + rest - history, 0) } else { (middle, rest - history) };
+    let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
+    let [health, quorum] =
+        columns(top, if body.width < TWO_PANES { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
+    let brokers = if body.width < TWO_PANES { Length(BROKERS_WIDTH.min(body.width / 2)) } else { Fill(2) };
+    let [brokers, groups] = columns(middle, [brokers, Fill(3)]);
+    let (events, timeline) = history_panes(model, history);
+    Pulse { health, quorum, brokers, groups, worst, events, timeline }
+}
+
+/// Returns the areas of events and timeline. If only one of them fits, it is the timeline while the past is shown.
+fn history_panes(model: &Model, area: Rect) -> (Option<Rect>, Option<Rect>) {
+    let [events, timeline] = match area {
+        Rect { height: 0, .. } => return (None, None),
+        _ if area.height >= TIMELINE_ROWS + TABLE_FRAME_ROWS + 2 => {
+            rows(area, [Fill(1), Length(TIMELINE_ROWS)])
+        }
+        _ if area.width >= THREE_PANES.0 => columns(area, [Fill(3), Fill(2)]),
+        _ if model.frozen.is_some() => return (None, Some(area)),
+        _ => return (Some(area), None),
+    };
+    (Some(events), Some(timeline))
+}
+
+/// Panes of the Lab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lab {
+    /// Nodes and their actions.
+    pub nodes: Rect,
+    /// Effects of the last fault.
+    pub consequences: Rect,
+    /// Probe.
+    pub probe: Rect,
+}
+
+/// Returns the panes of the Lab.
+pub fn lab(body: Rect) -> Lab {
+    let [upper, probe] = rows(body, [Fill(1), Length(if body.height < 14 { 4 } else { 7 })]);
+    let [nodes, consequences] = columns(upper, [Length((body.width / 5 * 2).clamp(30, 64)), Fill(1)]);
+    Lab { nodes, consequences, probe }
+}
+
+/// Tab of a screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tab {
+    /// Screen that the tab opens.
+    pub screen: Screen,
+    /// Key, with the blanks before it.
+    pub key: String,
+    /// Name, with the blanks around it; may be empty.
+    pub name: String,
+}
+
+impl Tab {
+    /// Returns the width in columns.
+    pub fn width(&self) -> usize {
+        self.key.len() + self.name.len()
+    }
+}
+
+/// Returns the tabs in the most readable form that fits the screen. The last form names only the current screen.
+pub fn tabs(model: &Model) -> Vec<Tab> {
+    let screens =
+        (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
+    let form = |(is_spaced, name): (bool, fn(Screen) -> &'static str)| {
+        let mut tabs: Vec<Tab> = Vec::new();
+        for (number, screen) in screens.clone() {
+            let is_current = screen == model.screen();
+            let name = if is_current && name(screen).is_empty() { screen.name() } else { name(screen) };
+            let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
+            let before = if follows_current && !is_spaced { "" } else { " " };
+            let after = if is_current || is_spaced { " " } else { "" };
+            let key = format!("{before}{}", number % 10);
+            tabs.push(Tab { screen, key, name: format!(" {name}{after}") });
+        }
+        tabs
+    };
+    let short: fn(Screen) -> &'static str = |screen| match screen {
+        Screen::Partitions => "Parts",
+        Screen::Transactions => "Txn",
+        Screen::Acls => "ACL",
+        screen => screen.name(),
+    };
+    let full: fn(Screen) -> &'static str = |screen| screen.name();
+    let none: fn(Screen) -> &'static str = |_| "";
+    // The last tab does not need the blank after it.
+    let fits = |tabs: &Vec<Tab>| {
+        let blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
+        tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0) + usize::from(blank)
+    };
+    let forms = [(true, full), (false, full), (false, short)];
+    forms.into_iter().map(form).find(fits).unwrap_or_else(|| form((false, none)))
+}
+
+/// Returns the screen whose tab is at a column.
+pub fn tab_at(model: &Model, column: u16) -> Option<Screen> {
+    let mut end = 0;
+    let found = tabs(model).into_iter().find(|tab| {
+        end += tab.width();
+        usize::from(column) < end
+    });
+    found.filter(|_| model.path.len() == 1).map(|tab| tab.screen)
+}

@@ -1,0 +1,187 @@
+//! Table of groups. A row is the index of the group in the order of ids.
+
+use std::time::Duration;
+
+use kr_client::admin::TotalLag;
+use kr_client::health::GroupVerdict;
+use kr_monitor::snapshot::Group;
+use kr_monitor::state::lag::{CatchUp, Trend, catch_up, time_lag, trend};
+use kr_monitor::state::{ClusterState, GroupTrack};
+
+use super::measure::Measure;
+use super::{Column, Entity, Field, RowId, Table};
+use crate::theme::Tone;
+
+/// Table of groups.
+pub static GROUPS: Table = Table {
+    columns: COLUMNS,
+    rows: |cluster_state| (0..all(cluster_state).len() as u64).map(RowId).collect(),
+    entity: |cluster_state, row| group_of(cluster_state, row).map(|group| Entity::Group(group.id.clone())),
+    row: |cluster_state, entity| match entity {
+        Entity::Group(id) => all(cluster_state)
+            .binary_search_by(|group| group.id.cmp(id))
+            .ok()
+            .map(|index| RowId(index as u64)),
+        _ => None,
+    },
+    fold: None,
+    sort: None,
+};
+
+const COLUMNS: &[Column] = &[
+    Column::text("group", "GROUP", 12, |cluster_state, row| {
+        Field::maybe_text(group_of(cluster_state, row).map(|group| &*group.id), "-")
+    })
+    .growing()
+    .named()
+    .ordered(|row| row.0)
+    .about("group id"),
+    Column::text("type", "TYPE", 8, |cluster_state, row| {
+        Field::maybe_text(group_of(cluster_state, row).and_then(|group| group.group_type.as_deref()), "?")
+    })
+    .ranked(4)
+    .about("classic, consumer (KIP-848), share or streams"),
+    Column::text("state", "STATE", 8, |cluster_state, row| Field::maybe_text(state(cluster_state, row), "?"))
+        .toned(|cluster_state, row| state(cluster_state, row).map_or(Tone::Dim, state_tone))
+        .aged(|cluster_state, row| {
+            cluster_state.group_list_age().filter(|_| track(cluster_state, row).is_none())
+        })
+        .about("state reported by its coordinator"),
+    Column::text("status", "STATUS", 9, |cluster_state, row| {
+        let status = group_of(cluster_state, row).and_then(|group| status(cluster_state, &group.id));
+        status.map_or(Field::Missing("-"), |status| Field::Ranked(status.rank, status.word))
+    })
+    .toned(|cluster_state, row| {
+        let status = group_of(cluster_state, row).and_then(|group| status(cluster_state, &group.id));
+        status.map_or(Tone::Plain, |status| status.tone)
+    })
+    .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or dead"),
+    Column::number("members", "MEMBERS", 7, |cluster_state, row| {
+        Field::maybe(track(cluster_state, row).map(|track| track.latest.value.members.len() as i64), "-")
+    })
+    .ranked(2)
+    .about("number of members"),
+    Column::number("epoch", "EPOCH", 6, |cluster_state, row| {
+        Field::maybe(track(cluster_state, row).and_then(|track| track.latest.value.epoch).map(i64::from), "-")
+    })
+    .ranked(6)
+    .about("group epoch (KIP-848) or generation"),
+    Column::number("target", "TARGET", 6, |cluster_state, row| {
+        Field::maybe(
+            track(cluster_state, row).and_then(|track| track.latest.value.assignment_epoch).map(i64::from),
+            "-",
+        )
+    })
+    .ranked(8)
+    .about("epoch of the target assignment (KIP-848)"),
+    Column::number("lag", "LAG", 7, |cluster_state, row| {
+        let total = last_total(cluster_state, row);
+        let known = total.exact().or(total.at_least().filter(|lag| *lag > 0));
+        Field::maybe(known, if total.at_least().is_some() { "unknown" } else { "-" })
+    })
+    .bounded(|cluster_state, row| last_total(cluster_state, row).exact().is_none())
+    .aged(|cluster_state, row| cluster_state.group_age(&group_of(cluster_state, row)?.id))
+    .about(
+        "records that it has not read; a lower bound while a partition has no committed offset or no leader",
+    ),
+    Column::number("behind", "BEHIND", 7, |cluster_state, row| {
+        let behind = |track: &GroupTrack| time_lag(track.unread_since()?, track.latest.as_of);
+        track(cluster_state, row).and_then(behind).map_or(Field::Missing("-"), Field::Span)
+    })
+    .bounded(|cluster_state, row| {
+        track(cluster_state, row).and_then(GroupTrack::unread_since).is_some_and(|since| !since.is_exact)
+    })
+    .measured(Measure::Seconds)
+    .ranked(1)
+    .about("lag in time: the age of the oldest unread record"),
+    Column::number("eta", "ETA", 8, |cluster_state, row| {
+        track(cluster_state, row).map_or(Field::Missing("-"), |track| match catch_up(track) {
+            CatchUp::Done => Field::Span(Duration::ZERO),
+            CatchUp::In(span) => Field::Span(span),
+            CatchUp::Never => Field::Missing("never"),
+            CatchUp::Steady | CatchUp::Unknown => Field::Missing("-"),
+        })
+    })
+    .measured(Measure::Seconds)
+    .ranked(5)
+    .about("time until it has caught up at the current rate"),
+    Column::text("trend", "TREND", 8, |cluster_state, row| {
+        Field::maybe_text(track(cluster_state, row).and_then(trend).map(Trend::word), "-")
+    })
+    .toned(|cluster_state, row| match track(cluster_state, row).and_then(trend) {
+        Some(Trend::Rising) => Tone::Warn,
+        Some(Trend::Falling) => Tone::Good,
+        _ => Tone::Plain,
+    })
+    .ranked(3)
+    .about("direction of the lag: rising, falling or steady"),
+    Column::number("coordinator", "COORD", 6, |cluster_state, row| {
+        Field::maybe(group_of(cluster_state, row).map(|group| group.coordinator.0.into()), "-")
+    })
+    .ranked(7)
+    .about("broker that coordinates it"),
+];
+
+/// Verdict about a group as the screen shows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct GroupStatus {
+    /// Label. Problems have a mark, so that colour is not needed.
+    pub word: &'static str,
+    /// Severity.
+    pub tone: Tone,
+    /// Position in a sorted list; the worst status has the highest.
+    pub rank: u8,
+}
+
+/// Returns the verdict about a group, or `None` without a current report.
+pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
+    let verdict = match cluster_state.stuck_rebalance(id) {
+        Some(_) => GroupVerdict::Stuck,
+        None => cluster_state.group_track(id)?.report()?.verdict,
+    };
+    let (rank, word, tone) = match verdict {
+        GroupVerdict::Stuck => (9, "stuck !!", Tone::Bad),
+        GroupVerdict::Blocked => (8, "blocked !!", Tone::Bad),
+        GroupVerdict::Slow => (7, "slow !", Tone::Warn),
+        GroupVerdict::Dead => (6, "dead !", Tone::Warn),
+        GroupVerdict::Rebalancing => (5, verdict.name(), Tone::Note),
+        GroupVerdict::Unknown => (4, verdict.name(), Tone::Plain),
+        GroupVerdict::Measuring => (3, verdict.name(), Tone::Dim),
+        GroupVerdict::Working => (2, verdict.name(), Tone::Good),
+        GroupVerdict::CaughtUp => (1, verdict.name(), Tone::Good),
+        GroupVerdict::Empty => (0, verdict.name(), Tone::Dim),
+    };
+    Some(GroupStatus { word, tone, rank })
+}
+
+/// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.
+pub fn state_tone(state: &str) -> Tone {
+    match state {
+        "Stable" => Tone::Plain,
+        "Empty" => Tone::Dim,
+        "Dead" => Tone::Bad,
+        _ => Tone::Warn,
+    }
+}
+
+fn state(cluster_state: &ClusterState, row: RowId) -> Option<&str> {
+    cluster_state.group_state(&group_of(cluster_state, row)?.id)
+}
+
+/// Returns the last known lag, even if it is outdated.
+fn last_total(cluster_state: &ClusterState, row: RowId) -> TotalLag {
+    let track = group_of(cluster_state, row).and_then(|group| cluster_state.group_details.get(&group.id));
+    track.map(GroupTrack::total).unwrap_or_default()
+}
+
+fn all(cluster_state: &ClusterState) -> &[Group] {
+    cluster_state.groups.as_ref().map_or(&[], |seen| &seen.value.0)
+}
+
+fn group_of(cluster_state: &ClusterState, row: RowId) -> Option<&Group> {
+    all(cluster_state).get(row.0 as usize)
+}
+
+fn track(cluster_state: &ClusterState, row: RowId) -> Option<&GroupTrack> {
+    cluster_state.group_track(&group_of(cluster_state, row)?.id)
+}

@@ -1,0 +1,162 @@
+//! Menu of actions (`!`) for the selected row, with the risk of each action and the reason if it is unavailable.
+
+use std::sync::Arc;
+
+use kr_client::admin::{TopicPartition, is_open_transaction};
+use kr_monitor::lab::Fault;
+use kr_wire::ids::NodeId;
+
+use crate::change::dialog::{ActionEntry, NextDialog};
+use crate::change::form::FormKind;
+use crate::change::{ChangeRequest, RiskLevel};
+use crate::model::Model;
+use crate::tables::transactions::Transaction;
+use crate::tables::{Entity, TransactionKey};
+
+/// Returns the actions for the selected row, least risky first.
+pub fn offers(model: &Model) -> Vec<ActionEntry> {
+    let mut offers = Vec::new();
+    if let Some(partition) = model.subject_partition() {
+        if !matches!(model.subject(), Some(Entity::Transaction(_))) {
+            of_partition(model, partition, &mut offers);
+        }
+        offers.extend(abort(model, partition));
+    }
+    match model.subject() {
+        Some(Entity::Topic(topic)) => of_topic(topic, &mut offers),
+        Some(Entity::Transaction(key)) => offers.extend(terminate(model, key)),
+        Some(Entity::Group(group)) => of_group(model, group, &mut offers),
+        Some(Entity::Broker(id) | Entity::Voter(id)) => of_node(model, *id, &mut offers),
+        _ => {}
+    }
+    for offer in &mut offers {
+        let obstacle = forbidden(model, offer.level);
+        offer.obstacle = obstacle.or(offer.obstacle.take());
+    }
+    offers.sort_by_key(|offer| offer.level);
+    offers
+}
+
+/// Returns the reason why changes of this level are not allowed now.
+pub fn forbidden(model: &Model, level: RiskLevel) -> Option<String> {
+    let settings = &model.settings;
+    if model.playback.replay.is_some() {
+        return Some("this is a recording: nothing can be changed".to_owned());
+    }
+    if settings.is_read_only {
+        return Some("this cluster is opened read-only".to_owned());
+    }
+    if model.frozen.is_some() {
+        // Warnings are based on the displayed state, which may be outdated.
+        return Some("you are looking at the past: press end to return to the present first".to_owned());
+    }
+    // The supervisor undoes faults, so no broker is needed.
+    if level != RiskLevel::Lab && model.live.lost_since().is_some() {
+        return Some("no broker responds".to_owned());
+    }
+    (level == RiskLevel::Destroys && !settings.may_delete)
+        .then(|| "not allowed: kr context edit CONTEXT --tui-deletes".to_owned())
+}
+
+fn offer(title: impl Into<String>, change: ChangeRequest) -> ActionEntry {
+    ActionEntry {
+        title: title.into(),
+        level: change.level(),
+        begins: NextDialog::Change(change),
+        obstacle: None,
+    }
+}
+
+fn draft(title: String, kind: FormKind) -> ActionEntry {
+    ActionEntry { title, level: kind.level(), begins: NextDialog::Form(kind), obstacle: None }
+}
+
+fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Vec<ActionEntry>) {
+    let partitions = model.electable();
+    let title = match partitions.len() {
+        0 | 1 => "elect the preferred leader".to_owned(),
+        count => format!("elect the preferred leaders of {count} partitions"),
+    };
+    let obstacle = partitions.is_empty().then(|| "it is already the leader, or not in sync".to_owned());
+    offers.push(ActionEntry { obstacle, ..offer(title, ChangeRequest::ElectPreferred(partitions)) });
+    offers.push(draft(
+        format!("move the replicas of {topic_partition}"),
+        FormKind::Replicas(topic_partition.clone()),
+    ));
+    let has_leader =
+        model.cluster_state().partition(topic_partition).is_none_or(|partition| partition.leader.is_some());
+    offers.push(ActionEntry {
+        obstacle: has_leader.then(|| "the partition has a leader".to_owned()),
+        ..offer(
+            "elect an unclean leader: records may be lost",
+            ChangeRequest::ElectUnclean(topic_partition.clone()),
+        )
+    });
+    offers.push(delete_topic(&topic_partition.topic));
+}
+
+/// Returns the abort of the transaction that holds back the last stable offset of a partition, if there is one.
+fn abort(model: &Model, partition: &TopicPartition) -> Option<ActionEntry> {
+    let mut blocking = model.cluster_state().diagnosis.transactions.found.iter();
+    let found = blocking.find(|found| found.topic_partition == *partition)?;
+    let title = format!("abort the transaction at offset {} of {partition}", found.last_stable_offset);
+    let change = ChangeRequest::AbortTransaction(partition.clone(), found.last_stable_offset);
+    let obstacle = found.doubt.as_ref().map(|why| format!("it may be alive: {why}"));
+    Some(ActionEntry { obstacle, ..offer(title, change) })
+}
+
+fn terminate(model: &Model, key: &TransactionKey) -> Option<ActionEntry> {
+    let TransactionKey::Id(id) = key else { return None };
+    let is_open = is_open_transaction(Transaction::find(model.cluster_state(), key)?.state());
+    let title = format!("terminate the transaction of {id}");
+    let obstacle = (!is_open).then(|| "no transaction is open".to_owned());
+    Some(ActionEntry { obstacle, ..offer(title, ChangeRequest::TerminateTransaction(id.clone())) })
+}
+
+fn of_topic(topic: &Arc<str>, offers: &mut Vec<ActionEntry>) {
+    offers.extend([
+        draft("create a topic".to_owned(), FormKind::CreateTopic),
+        draft(format!("edit a config of {topic}"), FormKind::EditConfig(topic.clone())),
+        draft(format!("add partitions to {topic}"), FormKind::AddPartitions(topic.clone())),
+        delete_topic(topic),
+    ]);
+}
+
+fn delete_topic(topic: &Arc<str>) -> ActionEntry {
+    offer(format!("delete topic {topic}"), ChangeRequest::DeleteTopic(topic.clone()))
+}
+
+fn of_group(model: &Model, group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
+    if model.settings.has_lab {
+        offers.push(offer(format!("rebalance group {group}"), ChangeRequest::Rebalance(group.clone())));
+    }
+    offers.push(draft(format!("reset the offsets of {group}"), FormKind::Reset(group.clone())));
+    offers.push(offer(format!("delete group {group}"), ChangeRequest::DeleteGroup(group.clone())));
+}
+
+fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {
+    if model.cluster_state().broker(id).is_some() {
+        offers.push(offer(format!("move all replicas away from broker {id}"), ChangeRequest::Drain(id)));
+    }
+    if !model.settings.has_lab {
+        return;
+    }
+    let is = |state: &str| model.cluster_state().lab.state_of(id).is_none_or(|found| found == state);
+    for (fault, title, is_possible) in [
+        (Fault::Kill, "kill", !is("killed")),
+        (Fault::Pause, "pause", is("running")),
+        (Fault::Stop, "shut down", is("running")),
+        (Fault::PowerOff, "power off", true),
+        (Fault::Partition, "isolate", true),
+        (Fault::Slow, "delay the links of", true),
+        (Fault::FillDisk, "fill the disk of", true),
+        (Fault::FailDisk, "break the disk of", true),
+        (Fault::Start, "start", is("killed") || is("stopped") || is("failed")),
+        (Fault::Resume, "resume", is("paused")),
+    ] {
+        if is_possible {
+            offers.push(offer(format!("{title} node {id}"), ChangeRequest::Lab(fault, Some(id))));
+        }
+    }
+    offers.push(offer("undo all faults", ChangeRequest::Lab(Fault::Heal, None)));
+}

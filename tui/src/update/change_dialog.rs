@@ -1,0 +1,257 @@
+//! Dialog of a change: enter missing values, do a dry run, show the result, ask for confirmation and run the command.
+//!
+//! ```text
+//!  form ──► trying ──► asking ──► doing ──► done
+//!   ▲─────────┘ refused  ▲──────────┘ the context requires another text
+//! ```
+//! A change that is refused returns to its form with the typed text, and so does tab.
+//! Closing the dialog before `doing` changes nothing. Closing it later does not stop the running command; a notice
+//! shows its result. Only esc closes the dialog. Names can still be typed after a failed dry run, because their letters
+//! would otherwise run as commands.
+
+use std::sync::Arc;
+
+use kr_monitor::poller::{DataRequest, PollerCommand};
+use kr_monitor::recording::input::{Key, KeyCode};
+
+use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog};
+use crate::change::form::{Form, FormKind};
+use crate::change::{ChangeRequest, CommandResult, RiskLevel};
+use crate::model::msg::{Cmd, RunningCommand, TaskCommand};
+use crate::model::{Model, Overlay};
+use crate::update::action_menu;
+use crate::update::text_input::edit;
+
+/// Opens the menu of actions.
+pub fn open_menu(model: &mut Model) -> Vec<Cmd> {
+    if let Some(obstacle) = action_menu::forbidden(model, RiskLevel::Lab) {
+        return model.notify(obstacle);
+    }
+    // The offers are stored, so that updates of the cluster do not move entries while the user chooses one.
+    match action_menu::offers(model) {
+        offers if offers.is_empty() => model.notify("no actions for this row"),
+        offers => model.open(Overlay::Actions { offers, cursor: 0 }),
+    }
+}
+
+/// Handles a key while the menu is open.
+pub fn menu_key(model: &mut Model, key: Key, offers: Vec<ActionEntry>, cursor: usize) -> Vec<Cmd> {
+    let last = offers.len().saturating_sub(1);
+    let cursor = match key.code {
+        KeyCode::Up | KeyCode::Char('k') => cursor.saturating_sub(1),
+        KeyCode::Down | KeyCode::Char('j') => (cursor + 1).min(last),
+        KeyCode::Home | KeyCode::Char('g') => 0,
+        KeyCode::End | KeyCode::Char('G') => last,
+        KeyCode::Enter => match offers.into_iter().nth(cursor) {
+            Some(offer) => return choose(model, offer),
+            None => return Vec::new(),
+        },
+        KeyCode::Esc => return Vec::new(),
+        _ => cursor,
+    };
+    model.open(Overlay::Actions { offers, cursor })
+}
+
+fn choose(model: &mut Model, offer: ActionEntry) -> Vec<Cmd> {
+    if let Some(obstacle) = offer.obstacle {
+        return model.notify(format!("cannot {}: {obstacle}", offer.title));
+    }
+    match offer.begins {
+        NextDialog::Change(change) => begin(model, change),
+        NextDialog::Form(kind) => open_form(model, kind),
+    }
+}
+
+/// Opens the form for a change, if such changes are allowed.
+pub fn open_form(model: &mut Model, kind: FormKind) -> Vec<Cmd> {
+    match action_menu::forbidden(model, kind.level()) {
+        Some(obstacle) => model.notify(obstacle),
+        None => model.open(Overlay::Form(Form::new(kind, model.cluster_state()))),
+    }
+}
+
+/// Opens the form for a change of the selected topic.
+pub fn open_topic_form(model: &mut Model, kind: fn(Arc<str>) -> FormKind) -> Vec<Cmd> {
+    model.subject_topic().cloned().map_or(Vec::new(), |topic| open_form(model, kind(topic)))
+}
+
+/// Handles a key while a form is open.
+pub fn form_key(model: &mut Model, key: Key, mut form: Form) -> Vec<Cmd> {
+    let cluster = model.shared_cluster_state();
+    let (fields, is_choosing) = (form.values.len(), form.is_choosing());
+    match key.code {
+        KeyCode::Esc => return model.notify("nothing was changed"),
+        KeyCode::Up if is_choosing => form.choice = form.choice.saturating_sub(1),
+        KeyCode::Down if is_choosing => {
+            form.choice = (form.choice + 1).min(form.suggestions(&cluster).len().saturating_sub(1));
+        }
+        KeyCode::Enter | KeyCode::Tab | KeyCode::Char('=') if is_choosing => form.choose(&cluster),
+        KeyCode::Tab | KeyCode::Down => form.focus = (form.focus + 1) % fields,
+        KeyCode::BackTab | KeyCode::Up => form.focus = (form.focus + fields - 1) % fields,
+        KeyCode::Enter => match (form.finish(&cluster), action_menu::forbidden(model, form.kind.level())) {
+            (Some(change), None) => return confirm(model, change, Some(Form { error: None, ..form })),
+            (Some(_), obstacle) => form.error = obstacle,
+            (None, _) => {}
+        },
+        _ => {
+            edit(form.input(), key);
+            form.choice = 0;
+        }
+    }
+    model.open(Overlay::Form(form))
+}
+
+/// Starts a change: opens its dialog, or runs it at once if its level allows that.
+pub fn begin(model: &mut Model, change: ChangeRequest) -> Vec<Cmd> {
+    match action_menu::forbidden(model, change.level()) {
+        Some(obstacle) => model.notify(obstacle),
+        None if change.level() == RiskLevel::Lab => send(model, &change, String::new(), false),
+        None => confirm(model, change, None),
+    }
+}
+
+/// Opens the dialog of a change, and starts its dry run if it has one.
+fn confirm(model: &mut Model, change: ChangeRequest, form: Option<Form>) -> Vec<Cmd> {
+    let (progress, wanted) = match change.has_dry_run() {
+        true => (ChangeProgress::Trying, send(model, &change, String::new(), true)),
+        false => (ChangeProgress::Asking, Vec::new()),
+    };
+    let word = change.word();
+    let dialog = Dialog { change, form, progress, tried: None, word, typed: String::new(), top: 0 };
+    model.overlay = Some(Overlay::Change(Box::new(dialog)));
+    wanted
+}
+
+fn send(model: &mut Model, change: &ChangeRequest, typed: String, is_trial: bool) -> Vec<Cmd> {
+    let command = change.command(is_trial, &model.settings.dev_name);
+    model.under_way += usize::from(!is_trial);
+    vec![Cmd::Task(TaskCommand::Act(RunningCommand { change: change.clone(), command, typed, is_trial }))]
+}
+
+/// Handles a key while the dialog of a change is open.
+pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
+    let scrolled = match key.code {
+        KeyCode::Up => Some(dialog.top.saturating_sub(1)),
+        KeyCode::Down => Some(dialog.top + 1),
+        KeyCode::PageUp => Some(dialog.top.saturating_sub(10)),
+        KeyCode::PageDown => Some(dialog.top + 10),
+        _ => None,
+    };
+    if let Some(top) = scrolled {
+        dialog.top = top;
+        return model.open(Overlay::Change(dialog));
+    }
+    match (&dialog.progress, key.code) {
+        (ChangeProgress::Done(_), KeyCode::Esc) => return Vec::new(),
+        (ChangeProgress::Doing, KeyCode::Esc) => {
+            return model.notify("still running; its result will be shown here");
+        }
+        (ChangeProgress::Trying | ChangeProgress::Asking, KeyCode::Esc) => {
+            return model.notify("nothing was changed");
+        }
+        (ChangeProgress::Asking, KeyCode::Tab) if dialog.form.is_some() => {
+            model.overlay = dialog.form.map(Overlay::Form);
+            return Vec::new();
+        }
+        // The rest of a word that began during the dry run must not confirm.
+        (ChangeProgress::Trying, _) if dialog.word.is_none() => _ = edit(&mut dialog.typed, key),
+        (ChangeProgress::Asking, code) => return agree(model, key, code, dialog),
+        (ChangeProgress::Trying | ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
+    }
+    model.open(Overlay::Change(dialog))
+}
+
+/// Handles a confirmation: `y`, or the required text. A `y` inside other text does not confirm anything.
+fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) -> Vec<Cmd> {
+    if key.ctrl || key.alt {
+        edit(&mut dialog.typed, key);
+        return model.open(Overlay::Change(dialog));
+    }
+    let is_agreed = match (&dialog.word, code) {
+        (None, KeyCode::Char('y' | 'Y')) if dialog.typed.is_empty() => true,
+        (None, KeyCode::Char('n' | 'N')) if dialog.typed.is_empty() => {
+            return model.notify("nothing was changed");
+        }
+        (None, _) => {
+            edit(&mut dialog.typed, key);
+            false
+        }
+        (Some(word), KeyCode::Enter) if dialog.typed.trim() != word => {
+            model.show_notice(format!("not sent: type {word}, or press esc to cancel"));
+            false
+        }
+        (Some(_), KeyCode::Enter) => true,
+        (Some(_), _) => {
+            edit(&mut dialog.typed, key);
+            false
+        }
+    };
+    let mut wanted = Vec::new();
+    if is_agreed {
+        wanted = send(model, &dialog.change, dialog.typed.trim().to_owned(), false);
+        dialog.progress = ChangeProgress::Doing;
+    }
+    model.overlay = Some(Overlay::Change(dialog));
+    wanted
+}
+
+/// Handles the end of a command.
+pub fn ended(model: &mut Model, command_run: &RunningCommand, ran: CommandResult) -> Vec<Cmd> {
+    if !command_run.is_trial {
+        model.under_way = model.under_way.saturating_sub(1);
+    }
+    let waits = matches!(&model.overlay, Some(Overlay::Change(dialog)) if dialog.change == command_run.change
+        && matches!((&dialog.progress, command_run.is_trial), (ChangeProgress::Trying, true) | (ChangeProgress::Doing, false)));
+    match model.overlay.take() {
+        Some(Overlay::Change(dialog)) if waits => continue_change(model, dialog, ran, command_run.is_trial),
+        other => {
+            model.overlay = other;
+            if !command_run.is_trial {
+                model.show_notice(notice_of_command(command_run, &ran));
+            }
+        }
+    }
+    // Poll at once, so that the change becomes visible.
+    if command_run.is_trial {
+        Vec::new()
+    } else {
+        vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))]
+    }
+}
+
+fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandResult, is_trial: bool) {
+    if let Some(word) = ran.wanted.take().filter(|_| !is_trial) {
+        // The context protects this resource and requires a different text.
+        dialog.word = Some(word);
+        dialog.typed.clear();
+        dialog.progress = ChangeProgress::Asking;
+    } else if is_trial && ran.code == 0 {
+        // A `y` that came before the preview confirms nothing, but must not block the next one.
+        if dialog.typed.eq_ignore_ascii_case("y") {
+            dialog.typed.clear();
+        }
+        dialog.tried = Some(ran);
+        dialog.progress = ChangeProgress::Asking;
+    } else if !is_trial && ran.code == 0 && !dialog.change.has_dry_run() {
+        model.show_notice(format!("done: {}", dialog.change.request()));
+        return;
+    } else if let Some(form) = dialog.form.take_if(|_| ran.code != 0) {
+        let error = Some(format!("{}{}", ran.said, ran.output).trim().to_owned());
+        model.overlay = Some(Overlay::Form(Form { error, ..form }));
+        return;
+    } else {
+        dialog.progress = ChangeProgress::Done(ran);
+        dialog.top = 0;
+    }
+    model.overlay = Some(Overlay::Change(dialog));
+}
+
+/// Returns a notice for a command whose dialog was closed.
+fn notice_of_command(command_run: &RunningCommand, ran: &CommandResult) -> String {
+    let words = command_run.command.words.join(" ");
+    if ran.code == 0 {
+        return format!("done: {words}");
+    }
+    let why = ran.said.lines().find_map(|line| line.strip_prefix("error: ")).unwrap_or("failed");
+    format!("{words}: {why}")
+}

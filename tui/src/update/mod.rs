@@ -1,0 +1,722 @@
+//! Core of the terminal UI: updates the model with messages and returns the resulting requests. Pure: the time comes
+//! from [`Msg::Tick`], and nothing is sent, read or drawn here.
+
+mod action_menu;
+mod change_dialog;
+pub mod context_switch;
+pub mod overlay;
+pub mod page_needs;
+pub mod record_browser;
+mod stray_text;
+mod text_input;
+mod time_travel;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use kr_client::admin::TopicPartition;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::Change;
+use kr_monitor::lab::Fault;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::{DataRequest, PollerCommand};
+use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use kr_monitor::recording::playback::RecorderUpdate;
+use kr_monitor::snapshot::{Observation, Time};
+use kr_monitor::state::ClusterState;
+use kr_wire::ids::NodeId;
+
+use crate::change::form::FormKind;
+use crate::change::{ChangeRequest, RiskLevel};
+use crate::cli_equivalent;
+use crate::commands::{self, Command, CommandAction};
+use crate::layout::records::RecordPanes;
+use crate::layout::{self, Areas};
+use crate::model::msg::{Cmd, Msg, TaskCommand};
+use crate::model::{Model, Overlay, Page, Screen};
+use crate::tables::filter::Filter;
+use crate::tables::{Column, Entity, events};
+
+/// Maximum number of partitions whose end offsets are requested at once.
+const FOCUS_MAX: usize = 200;
+
+/// Processes a message and updates the totals and lists.
+pub fn update(model: &mut Model, msg: Msg) -> Vec<Cmd> {
+    let mut wanted = fold(model, msg);
+    wanted.extend(update_lists(model));
+    wanted
+}
+
+/// Processes a message without updating totals and lists. [`update_lists`] does that.
+pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
+    model.revision += 1;
+    let is_cancel = matches!(msg, Msg::Key(Key { code: KeyCode::Esc, .. } | Key { ctrl: true, .. }));
+    let was_in_dialog = stray_text::is_dialog(model.overlay.as_ref());
+    let wanted = process(model, msg);
+    if was_in_dialog && model.overlay.is_none() && !is_cancel {
+        stray_text::expect(model);
+    }
+    wanted
+}
+
+fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
+    match msg {
+        Msg::Key(key) => return key_pressed(model, key),
+        Msg::Mouse(mouse) => return mouse_pressed(model, mouse),
+        Msg::Paste(text) if Areas::of(model).is_some() => overlay::paste(model, &text),
+        Msg::Paste(_) => {}
+        Msg::Resize { columns, rows } => model.size = (columns, rows),
+        Msg::Tick(now) => tick(model, now),
+        Msg::Cluster(update) => return apply_update(model, update),
+        Msg::Recorder(RecorderUpdate::Shown(shown)) => time_travel::show_state(model, shown),
+        Msg::Recorder(RecorderUpdate::Recording(recording)) => {
+            if let Some(error) = &recording.error {
+                model.show_notice(error.to_string());
+            }
+            model.playback.recording = recording;
+        }
+        Msg::CommandEnded(command_run, ran) => return change_dialog::ended(model, &command_run, ran),
+        Msg::Records(update) => record_browser::updated(model, update),
+        Msg::Contexts(contexts) => context_switch::listed(model, contexts),
+        Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
+        Msg::Stop => return vec![Cmd::Quit],
+    }
+    Vec::new()
+}
+
+/// Applies new information about the cluster to the live state.
+fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
+    match update {
+        ClusterUpdate::Observed(observation) => {
+            model.is_stale |= changes_rows(model, &observation);
+            live_state(model).observe(observation);
+            // Unchanged topics do not affect the lists.
+            model.is_stale |= !model.live.is_counted;
+        }
+        ClusterUpdate::Events(events) => {
+            model.is_stale = true;
+            let suspects = suspects(&events).into_iter().map(DataRequest::Reach);
+            let asks = suspects.chain(elected(model, &events).map(DataRequest::Epochs)).collect::<Vec<_>>();
+            live_state(model).apply_events(events);
+            return asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect();
+        }
+        ClusterUpdate::Failed(failure) => live_state(model).fail(failure),
+        ClusterUpdate::Traffic(traffic) => live_state(model).record_traffic(traffic),
+        // The events arrived separately; the rest is only for the recording.
+        ClusterUpdate::Past(_) => {}
+        ClusterUpdate::FaultInjected(at, fault, node) => {
+            model.is_stale = true;
+            live_state(model).inject_fault(at, fault, node);
+        }
+        ClusterUpdate::Nodes(at, nodes) => {
+            live_state(model).lab.observe(at, nodes);
+            if model.screen() == Screen::Lab {
+                model.rebuild();
+            }
+        }
+        ClusterUpdate::Probe(report) => {
+            if model.has_probe {
+                live_state(model).lab.probe = Some(*report);
+            }
+        }
+        ClusterUpdate::Unrecorded(at, seen) => {
+            model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
+            live_state(model).unrecorded.observe(at, seen);
+        }
+    }
+    Vec::new()
+}
+
+/// Updates outdated totals and lists. Returns a request if the displayed content changed.
+pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
+    if std::mem::take(&mut model.is_stale) {
+        if model.playback.replay.is_none() {
+            live_state(model).settle();
+        }
+        model.rebuild();
+    }
+    if let Some(layout) = Areas::of(model) {
+        let height = usize::from(layout.list(model).height);
+        model.list_mut().scroll(height);
+    }
+    let mut wanted = record_browser::synchronize(model);
+    let focus = displayed_content(model);
+    if focus != model.focus {
+        model.focus = focus.clone();
+        wanted.push(Cmd::Poll(PollerCommand::Focus(focus)));
+    }
+    wanted
+}
+
+/// Returns the live state for modification.
+fn live_state(model: &mut Model) -> &mut ClusterState {
+    Arc::make_mut(&mut model.live)
+}
+
+/// Returns true if the observation may change the rows of the page, their order or the totals. Lists of partitions are
+/// long, so they are updated only if a relevant value changed.
+fn changes_rows(model: &Model, observation: &Observation) -> bool {
+    let list = model.list();
+    let has_order = |columns: &[&str]| {
+        !list.filter.is_empty() || list.sort.is_some_and(|(column, _)| columns.contains(&column))
+    };
+    match (observation, model.screen()) {
+        (Observation::Reach(_) | Observation::Epochs(_), _) => false,
+        // This is determined when the observation is applied.
+        (Observation::Topics(_) | Observation::Configs(_), _) => false,
+        (Observation::Ends(_), Screen::Pulse | Screen::Partitions) => has_order(&["behind"]),
+        (Observation::Disks(_), Screen::Pulse | Screen::Partitions) => has_order(&["size"]),
+        (_, Screen::Pulse | Screen::Partitions) => false,
+        _ => true,
+    }
+}
+
+/// Returns the brokers that were fenced. Connection attempts show whether they still run.
+fn suspects(events: &[kr_monitor::event::Event]) -> BTreeSet<NodeId> {
+    events
+        .iter()
+        .filter_map(|event| match &event.change {
+            Change::Fence(broker) => Some(broker.broker),
+            _ => None,
+        })
+        .collect()
+}
+
+/// Returns the partition of the page if it has a new leader, because its epochs must then be requested again.
+fn elected(model: &Model, events: &[kr_monitor::event::Event]) -> Option<TopicPartition> {
+    let Page::Detail(Entity::Partition(open)) = model.page() else { return None };
+    let is_of_it = |event: &kr_monitor::event::Event| match &event.change {
+        Change::Leader { topic_partition, .. } => topic_partition == open,
+        _ => false,
+    };
+    events.iter().any(is_of_it).then(|| open.clone())
+}
+
+fn tick(model: &mut Model, now: Time) {
+    model.clock = now;
+    // During a replay, the cluster's clock is that of the recording.
+    if model.playback.replay.is_none() {
+        live_state(model).tick(now);
+    }
+    stray_text::tick(model);
+    if model.notice.as_ref().is_some_and(|(since, _)| now.since(*since).as_secs() >= 5) {
+        model.notice = None;
+    }
+}
+
+fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
+    if stray_text::swallows(model, key) {
+        return Vec::new();
+    }
+    if Areas::of(model).is_none() {
+        return key_on_small_screen(model, key);
+    }
+    if model.overlay.is_some() {
+        return overlay::key(model, key);
+    }
+    let Some(command) = commands::of_key(model, key) else {
+        stray_text::reject(model, key);
+        return Vec::new();
+    };
+    run_command(model, command)
+}
+
+/// Runs the command that the user has chosen by its key or in the palette.
+pub fn run_command(model: &mut Model, command: &Command) -> Vec<Cmd> {
+    stray_text::accept(model);
+    let wanted = run(model, command.what);
+    if stray_text::opens_dialog(command) && model.overlay.is_none() {
+        stray_text::expect(model);
+    }
+    wanted
+}
+
+/// Handles a key while the screen is too small for a page. Commands with invisible effects are not allowed, so the user
+/// can only quit or suspend.
+fn key_on_small_screen(model: &mut Model, key: Key) -> Vec<Cmd> {
+    if model.overlay.is_none() && matches!(key.code, KeyCode::Char('/' | ':')) {
+        stray_text::open(model, "the terminal is too small");
+    }
+    match commands::of_key(model, key).map(|command| command.what) {
+        // While an input is open, letters are text.
+        Some(CommandAction::Quit) if key.ctrl || model.overlay.is_none() => run(model, CommandAction::Quit),
+        Some(CommandAction::Suspend) => run(model, CommandAction::Suspend),
+        _ => Vec::new(),
+    }
+}
+
+/// Runs a command.
+pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
+    match what {
+        CommandAction::Move(by) => move_cursor(model, by),
+        CommandAction::MovePage(pages) => move_cursor(model, pages * page_rows(model)),
+        CommandAction::First => move_cursor(model, isize::MIN),
+        CommandAction::Last => move_cursor(model, isize::MAX),
+        CommandAction::Open => return open_selected(model),
+        CommandAction::Back => return record_browser::back(model).unwrap_or_else(|| back(model)),
+        CommandAction::Go(screen) => open_pages(model, vec![Page::whole(screen)]),
+        CommandAction::Previous => model.previous.take().into_iter().for_each(|path| open_pages(model, path)),
+        CommandAction::NextPane => model.in_detail = !model.in_detail,
+        CommandAction::Zoom => model.is_zoomed = !model.is_zoomed,
+        CommandAction::Filter
+        | CommandAction::Sort
+        | CommandAction::Columns
+        | CommandAction::Recording
+        | CommandAction::Export
+        | CommandAction::Palette
+        | CommandAction::Help
+        | CommandAction::Calls => model.overlay = overlay_of(model, what),
+        CommandAction::Reverse => reverse(model),
+        CommandAction::Pause
+        | CommandAction::Live
+        | CommandAction::Column(_)
+        | CommandAction::NextEvent
+        | CommandAction::EventBefore
+        | CommandAction::Moment
+        | CommandAction::Bookmark => return run_time_travel(model, what),
+        CommandAction::Mark => mark_selected(model),
+        CommandAction::MarkAll => mark_all(model),
+        CommandAction::Explain => return explain(model),
+        CommandAction::History => return history(model),
+        CommandAction::EventsOf => events_of(model),
+        CommandAction::Records => return newest_records(model),
+        CommandAction::DescribeTopic => return describe_topic(model),
+        CommandAction::Browse(action) => return record_browser::run(model, action),
+        CommandAction::Contexts => return context_switch::open(model, None),
+        CommandAction::ElectPreferred
+        | CommandAction::CreateTopic
+        | CommandAction::AddPartitions
+        | CommandAction::EditConfig
+        | CommandAction::Actions
+        | CommandAction::InjectFault(_)
+        | CommandAction::BringBack
+        | CommandAction::Probe => return run_change_command(model, what),
+        CommandAction::Refresh => {
+            model.show_notice("refreshing");
+            return vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))];
+        }
+        CommandAction::CopyCliEquivalent => return copy(model, cli_equivalent::of(model)),
+        CommandAction::CopyName => return copy_name(model),
+        CommandAction::Theme => {
+            model.theme.palette = model.theme.palette.next();
+            model.show_notice(format!("colors: {}", model.theme.palette.name()));
+        }
+        CommandAction::Suspend => return vec![Cmd::Suspend],
+        // Quitting now would interrupt the running change.
+        CommandAction::Quit if model.under_way > 0 => {
+            model.under_way = 0;
+            model.show_notice("a change is still running: press again to quit anyway");
+        }
+        CommandAction::Quit => return vec![Cmd::Quit],
+    }
+    Vec::new()
+}
+
+/// Reverses the order of the list.
+fn reverse(model: &mut Model) {
+    let list = model.list_mut();
+    list.sort = list.sort.map(|(column, largest_first)| (column, !largest_first));
+    model.is_stale = true;
+}
+
+/// Returns the overlay that a command opens.
+fn overlay_of(model: &Model, what: CommandAction) -> Option<Overlay> {
+    Some(match what {
+        CommandAction::Filter => {
+            Overlay::Filter { input: model.list().filter.text().to_owned(), error: None }
+        }
+        CommandAction::Sort => Overlay::Sort { cursor: sorted_column(model) },
+        CommandAction::Columns => Overlay::Columns { cursor: 0 },
+        CommandAction::Recording => Overlay::Recording,
+        CommandAction::Export => Overlay::Export,
+        CommandAction::Palette => Overlay::Palette { input: String::new(), cursor: 0 },
+        CommandAction::Help => Overlay::Help { top: 0 },
+        CommandAction::Calls => Overlay::Calls { back: 0 },
+        _ => return None,
+    })
+}
+
+/// Runs a command that moves in time or sets a bookmark.
+fn run_time_travel(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
+    match what {
+        CommandAction::Pause => time_travel::toggle(model),
+        CommandAction::Live => time_travel::live(model),
+        CommandAction::Column(by) => time_travel::step(model, by),
+        CommandAction::NextEvent => time_travel::to_event(model, true),
+        CommandAction::EventBefore => time_travel::to_event(model, false),
+        CommandAction::Moment => match model.subject() {
+            Some(Entity::Event(number)) => time_travel::to_moment_of(model, *number),
+            _ => Vec::new(),
+        },
+        CommandAction::Bookmark => time_travel::bookmark(model),
+        _ => Vec::new(),
+    }
+}
+
+/// Runs a command that changes something or opens a dialog for it.
+fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
+    match what {
+        CommandAction::ElectPreferred => {
+            change_dialog::begin(model, ChangeRequest::ElectPreferred(model.electable()))
+        }
+        CommandAction::CreateTopic => change_dialog::open_form(model, FormKind::CreateTopic),
+        CommandAction::AddPartitions => change_dialog::open_topic_form(model, FormKind::AddPartitions),
+        CommandAction::EditConfig => change_dialog::open_topic_form(model, FormKind::EditConfig),
+        CommandAction::Actions => change_dialog::open_menu(model),
+        CommandAction::InjectFault(fault @ (Fault::Heal | Fault::Rebalance)) => {
+            change_dialog::begin(model, ChangeRequest::Lab(fault, None))
+        }
+        CommandAction::InjectFault(fault) => inject_fault(model, fault),
+        CommandAction::BringBack => {
+            let state = model.subject_broker().and_then(|id| model.cluster_state().lab.state_of(id));
+            let fault = if state == Some("paused") { Fault::Resume } else { Fault::Start };
+            inject_fault(model, fault)
+        }
+        CommandAction::Probe => probe(model),
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the number of rows that a page key moves by.
+fn page_rows(model: &Model) -> isize {
+    let rows = match model.lists_records() {
+        true => RecordPanes::of(model).rows(),
+        false => Areas::of(model).map_or(1, |layout| usize::from(layout.list(model).height)),
+    };
+    isize::try_from(rows.max(1)).unwrap_or(1)
+}
+
+/// Moves the cursor, or scrolls the detail if it has the focus.
+fn move_cursor(model: &mut Model, by: isize) {
+    if model.lists_records() && !model.in_detail {
+        model.records.iter_mut().for_each(|browser| browser.step(by));
+        model.detail_top = 0;
+        return;
+    }
+    if model.in_detail || matches!(model.page(), Page::Detail(_)) {
+        model.detail_top = model.detail_top.saturating_add_signed(by);
+        return;
+    }
+    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+    model.list_mut().step(by, &cluster, table);
+    model.detail_top = 0;
+}
+
+/// Opens a page and remembers the previous one.
+pub fn open_pages(model: &mut Model, path: Vec<Page>) {
+    let before = std::mem::replace(&mut model.path, path);
+    model.previous = Some(before);
+    arrived(model);
+}
+
+fn arrived(model: &mut Model) {
+    model.arrived = model.clock;
+    model.in_detail = false;
+    model.is_zoomed = false;
+    model.detail_top = 0;
+    model.rebuild();
+}
+
+/// Opens the selected row. On the page of an event, opens its object.
+fn open_selected(model: &mut Model) -> Vec<Cmd> {
+    let page = match model.page() {
+        Page::Detail(Entity::Event(number)) => {
+            model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
+        }
+        Page::Detail(Entity::Topic(name)) => Some(Page::partitions_of(name)),
+        Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
+        Page::Detail(_) => None,
+        Page::List { .. } => match model.list().cursor.clone() {
+            Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
+            Some(Entity::Event(number)) if model.list().row().is_some_and(|row| events::folded(row) > 0) => {
+                let batch = model.cluster_state().event(number).map(|event| event.batch);
+                model.list_mut().unfolded.extend(batch);
+                model.rebuild();
+                return Vec::new();
+            }
+            entity => entity.map(Page::Detail),
+        },
+    };
+    page.map_or(Vec::new(), |page| open_subpage(model, page))
+}
+
+/// Opens a subpage, and requests the data that only this page shows.
+fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
+    let asks = match &page {
+        Page::Detail(Entity::Partition(partition)) => partition_requests(model, partition),
+        _ => Vec::new(),
+    };
+    let mut path = model.path.clone();
+    path.push(page);
+    open_pages(model, path);
+    asks
+}
+
+/// Returns the requests to make when a partition is opened: its epochs, and whether its missing replicas can be
+/// reached.
+fn partition_requests(model: &Model, topic_partition: &kr_client::admin::TopicPartition) -> Vec<Cmd> {
+    let mut asks = vec![
+        DataRequest::Epochs(topic_partition.clone()),
+        DataRequest::Config(topic_partition.topic.clone()),
+    ];
+    if let Some(partition) = model.cluster_state().partition(topic_partition) {
+        let lost = partition.replicas.iter().filter(|id| !partition.isr.contains(id));
+        asks.extend(lost.map(|id| DataRequest::Reach(*id)));
+    }
+    asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect()
+}
+
+fn explain(model: &mut Model) -> Vec<Cmd> {
+    match model.subject().cloned() {
+        Some(group @ Entity::Group(_)) => open_subpage(model, Page::Detail(group)),
+        _ => open_partition(model),
+    }
+}
+
+fn open_partition(model: &mut Model) -> Vec<Cmd> {
+    match model.subject_partition().cloned() {
+        Some(partition) => open_subpage(model, Page::Detail(Entity::Partition(partition))),
+        None => Vec::new(),
+    }
+}
+
+fn describe_topic(model: &mut Model) -> Vec<Cmd> {
+    let page = model.subject_topic().cloned().map(|topic| Page::Detail(Entity::Topic(topic)));
+    page.map_or(Vec::new(), |page| open_subpage(model, page))
+}
+
+fn history(model: &mut Model) -> Vec<Cmd> {
+    let Some(partition) = model.subject_partition().cloned() else { return Vec::new() };
+    if *model.page() != Page::Detail(Entity::Partition(partition.clone())) {
+        return open_partition(model);
+    }
+    model.show_notice("refreshing leader epochs");
+    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Epochs(partition)))]
+}
+
+fn newest_records(model: &mut Model) -> Vec<Cmd> {
+    if model.lists_records() {
+        return record_browser::reload(model);
+    }
+    let Some(source) = model.subject_records() else { return Vec::new() };
+    // There is only one search, so a path has at most one records page.
+    let is_records = |page: &Page| matches!(page, Page::Detail(Entity::Records(_)));
+    let before = model.path.iter().take_while(|page| !is_records(page)).cloned();
+    let path = before.chain([Page::Detail(Entity::Records(source))]).collect();
+    open_pages(model, path);
+    Vec::new()
+}
+
+fn inject_fault(model: &mut Model, fault: Fault) -> Vec<Cmd> {
+    if let Some(obstacle) = action_menu::forbidden(model, RiskLevel::Lab) {
+        return model.notify(obstacle);
+    }
+    match model.subject_broker() {
+        Some(node) => change_dialog::begin(model, ChangeRequest::Lab(fault, Some(node))),
+        None => Vec::new(),
+    }
+}
+
+fn probe(model: &mut Model) -> Vec<Cmd> {
+    if let Some(obstacle) = action_menu::forbidden(model, RiskLevel::Lab) {
+        return model.notify(obstacle);
+    }
+    model.has_probe = !model.has_probe;
+    if model.has_probe {
+        live_state(model).lab.probe = None;
+    }
+    model.show_notice(if model.has_probe { "probe started" } else { "probe stopped" });
+    vec![Cmd::Task(TaskCommand::Probe(model.has_probe))]
+}
+
+fn copy_name(model: &mut Model) -> Vec<Cmd> {
+    let name = match model.subject() {
+        Some(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
+        Some(Entity::Partition(partition) | Entity::Record(partition, _)) => partition.to_string(),
+        Some(Entity::Records(source)) => source.to_string(),
+        Some(Entity::Broker(id) | Entity::Voter(id)) => id.to_string(),
+        Some(Entity::Transaction(key)) => key.to_string(),
+        Some(Entity::Acl(acl)) => acl.to_string(),
+        Some(Entity::Event(number)) => match model.cluster_state().event(*number) {
+            Some(event) => kr_monitor::format::line::describe_change(&event.change),
+            None => return Vec::new(),
+        },
+        None => return Vec::new(),
+    };
+    copy(model, name)
+}
+
+fn copy(model: &mut Model, text: String) -> Vec<Cmd> {
+    model.show_notice(format!("copied: {text}"));
+    vec![Cmd::Copy(text)]
+}
+
+fn events_of(model: &mut Model) {
+    if let Some(scope) = commands::scope_of(model) {
+        let mut path = model.path.clone();
+        path.push(Page::List { screen: Screen::Events, scope: Some(scope) });
+        open_pages(model, path);
+    }
+}
+
+/// Goes back one step: from the other pane, the filter or the page.
+fn back(model: &mut Model) -> Vec<Cmd> {
+    if model.in_detail {
+        model.in_detail = false;
+    } else if matches!(model.page(), Page::List { .. }) && !model.list().filter.is_empty() {
+        model.list_mut().filter = Filter::default();
+        model.is_stale = true;
+    } else if model.path.len() > 1 {
+        let mut path = model.path.clone();
+        path.pop();
+        open_pages(model, path);
+    }
+    Vec::new()
+}
+
+fn mark_selected(model: &mut Model) {
+    let list = model.list_mut();
+    if let Some(entity) = list.cursor.clone() {
+        if !list.marks.remove(&entity) {
+            list.marks.insert(entity);
+        }
+        move_cursor(model, 1);
+    }
+}
+
+fn mark_all(model: &mut Model) {
+    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+    let list = model.list_mut();
+    let shown: BTreeSet<Entity> = list.rows.iter().filter_map(|row| (table.entity)(&cluster, *row)).collect();
+    list.marks = if shown.is_subset(&list.marks) { BTreeSet::new() } else { shown };
+}
+
+fn sorted_column(model: &Model) -> usize {
+    let columns = model.screen().table().columns;
+    let sorted = model.list().sort.map(|(id, _)| id);
+    columns.iter().position(|column| Some(column.id) == sorted).unwrap_or(0)
+}
+
+/// Sets the filter of the current list. The error is a message for the user.
+pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
+    let columns: &'static [Column] = model.screen().table().columns;
+    let filter = Filter::parse(text, columns)?;
+    if model.is_stale {
+        model.list_mut().filter = filter;
+        model.rebuild();
+    } else {
+        let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+        model.list_mut().filter_by(filter, &cluster, table);
+    }
+    Ok(())
+}
+
+fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
+    if Areas::of(model).is_none() {
+        return Vec::new();
+    }
+    match mouse.what {
+        MouseAction::WheelUp | MouseAction::WheelDown => {
+            let by = if mouse.what == MouseAction::WheelUp { -3 } else { 3 };
+            if model.overlay.is_some() {
+                let code = if by < 0 { KeyCode::Up } else { KeyCode::Down };
+                return overlay::key(model, Key { code, ctrl: false, alt: false });
+            }
+            move_cursor(model, by);
+            Vec::new()
+        }
+        MouseAction::Press if model.overlay.is_none() => mouse_press(model, mouse),
+        MouseAction::Press => Vec::new(),
+    }
+}
+
+fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
+    let Some(layout) = Areas::of(model) else { return Vec::new() };
+    let is_in = |area: ratatui::layout::Rect| area.contains((mouse.column, mouse.row).into());
+    if is_in(layout.tabs) {
+        let tab = layout::tab_at(model, mouse.column);
+        return tab.map(|screen| run(model, CommandAction::Go(screen))).unwrap_or_default();
+    }
+    if model.lists_records() {
+        return if record_browser::click(model, mouse) { open_selected(model) } else { Vec::new() };
+    }
+    if layout.detail.is_some_and(is_in) {
+        model.in_detail = true;
+        return Vec::new();
+    }
+    let rows = layout.list(model);
+    if !is_in(rows) || !matches!(model.page(), Page::List { .. }) {
+        return Vec::new();
+    }
+    model.in_detail = false;
+    let position = model.list().top + usize::from(mouse.row - rows.y);
+    if position >= model.list().rows.len() {
+        return Vec::new();
+    }
+    if position == model.list().position {
+        return open_selected(model);
+    }
+    let by = position as isize - model.list().position as isize;
+    move_cursor(model, by);
+    Vec::new()
+}
+
+/// Returns the content of the screen, so that the poller keeps it current.
+fn displayed_content(model: &Model) -> DisplayedContent {
+    let mut focus = DisplayedContent::default();
+    let Some(layout) = Areas::of(model) else { return focus };
+    let cluster = model.cluster_state();
+    let screen = model.screen();
+    let list = model.list();
+    let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
+    let shown = list.rows.iter().skip(list.top).take(height);
+    let mut entities: Vec<Entity> = match model.page() {
+        Page::List { .. } => shown.filter_map(|row| (screen.table().entity)(cluster, *row)).collect(),
+        Page::Detail(entity) => vec![entity.clone()],
+    };
+    entities.extend(model.subject_partition().cloned().map(Entity::Partition));
+    for entity in entities {
+        match entity {
+            Entity::Partition(partition) => {
+                focus.topics.push(partition.topic.clone());
+                focus.partitions.push(partition);
+            }
+            Entity::Topic(name) => focus.topics.push(name),
+            Entity::Group(id) => focus.groups.push(id),
+            Entity::Transaction(_) | Entity::Acl(_) => {}
+            Entity::Broker(_)
+            | Entity::Voter(_)
+            | Entity::Event(_)
+            | Entity::Records(_)
+            | Entity::Record(..) => {}
+        }
+    }
+    focus.topics.sort();
+    focus.topics.dedup();
+    focus.partitions.sort();
+    focus.partitions.dedup();
+    let has_groups = *model.page() == Page::whole(Screen::Pulse);
+    focus.group_list = screen == Screen::Groups || has_groups;
+    if has_groups {
+        let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
+        // Groups with problems are shown first.
+        let stuck = cluster.stuck_groups().take(20).map(Arc::from);
+        let shown: BTreeSet<Arc<str>> = known.take(20).map(|group| group.id.clone()).chain(stuck).collect();
+        focus.groups = shown.into_iter().collect();
+    }
+    let shows = |id: &str| {
+        let column = screen.table().column(id);
+        matches!(model.page(), Page::List { .. })
+            && column.is_some_and(|column| !list.hidden.contains(column.id))
+    };
+    let is_wide = layout.main.width >= 100;
+    focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
+        || (is_wide && (shows("size") || shows("disk")));
+    // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
+    // problem.
+    focus.moves = true;
+    focus.alarms = true;
+    focus.lab = screen == Screen::Lab;
+    page_needs::add(model, &layout, &mut focus);
+    focus
+}

@@ -1,0 +1,312 @@
+//! Keys of the records page: search, start position, following, paging and copying. Pure: the search itself runs in
+//! [`crate::app::record_search`].
+//!
+//! A search lives as long as its page is in the path. [`synchronize`] starts and cancels it, whichever key opened or
+//! left the page.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use kr_client::StartAt;
+use kr_client::admin::TopicPartition;
+use kr_monitor::format;
+use kr_monitor::recording::input::{Key, KeyCode, Mouse};
+use kr_records::display::{Content, FoundRecord};
+use kr_records::filter::Query;
+use kr_records::json::{self, JsonStyle};
+use kr_records::log_position::LogPosition;
+use kr_records::search::{SearchRequest, SearchStart};
+use kr_wire::fetch::IsolationLevel;
+
+use crate::commands::RecordAction;
+use crate::layout::PANE_MARGIN;
+use crate::layout::records::RecordPanes;
+use crate::model::msg::{COPY_MAX, Cmd, Msg, TaskCommand};
+use crate::model::record_detail::RecordDetail;
+use crate::model::records::{RecordBrowser, RecordField, SearchState, SearchUpdate};
+use crate::model::{Model, Overlay, Page};
+use crate::tables::{Entity, RecordSource};
+use crate::update::text_input;
+
+/// Starts or cancels the search according to the page, and prepares the visible rows and the selected record.
+pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
+    let source = model.path.iter().find_map(|page| match page {
+        Page::Detail(Entity::Records(source)) => Some(source.clone()),
+        _ => None,
+    });
+    let is_of_source = |browser: &RecordBrowser| source.as_ref() == Some(&source_of(&browser.request));
+    if model.records.as_ref().is_some_and(is_of_source) {
+        prepare(model);
+        return Vec::new();
+    }
+    let Some(RecordSource { topic, partition }) = source else {
+        return model.records.take().map_or(Vec::new(), |_| vec![Cmd::Task(TaskCommand::CancelSearch)]);
+    };
+    // A record that was open at an earlier visit is no longer in memory.
+    model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+    let (start, isolation) = (SearchStart::Newest, IsolationLevel::ReadCommitted);
+    search(model, SearchRequest { topic, partition, query: None, start, isolation, is_raw: false }, None)
+}
+
+fn source_of(request: &SearchRequest) -> RecordSource {
+    RecordSource { topic: request.topic.clone(), partition: request.partition }
+}
+
+fn prepare(model: &mut Model) {
+    if model.frozen.is_none()
+        && let Some(held) = model.records.as_mut().and_then(|browser| browser.held.take())
+    {
+        updated(model, held);
+    }
+    let (panes, opened) = (RecordPanes::of(model), opened(model));
+    let Some(browser) = &mut model.records else { return };
+    browser.scroll(panes.rows());
+    let known = browser.detail.as_ref().map(|detail| &detail.record);
+    let is_opened = |record: &&Arc<FoundRecord>| Some(identity(record)) == opened;
+    let record = known.filter(is_opened).or(browser.row(browser.position)).cloned();
+    let area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
+    let width = area.map_or(u16::MAX, |area| area.width);
+    let is_same = known.zip(record.as_ref()).is_some_and(|(known, record)| Arc::ptr_eq(known, record));
+    if !is_same || browser.detail.as_ref().is_some_and(|detail| detail.width != width) {
+        browser.detail = record.map(|record| Arc::new(RecordDetail::of(record, &model.live.zone, width)));
+    }
+    if let Some(area) = area {
+        let lines = browser.detail.as_ref().map_or(0, |detail| detail.lines.len());
+        model.detail_top = model.detail_top.min(lines.saturating_sub(usize::from(area.height)));
+    } else if panes.list.is_some() {
+        model.in_detail = false;
+    }
+    // The key for the previous page can lead to a record that is no longer selected.
+    if opened.is_some() && opened != selected(model) {
+        model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+    }
+}
+
+fn identity(record: &FoundRecord) -> Entity {
+    Entity::Record(TopicPartition::new(record.topic.clone(), record.partition), record.offset)
+}
+
+/// Returns the record whose page is in the path.
+fn opened(model: &Model) -> Option<Entity> {
+    model.path.iter().find_map(|page| match page {
+        Page::Detail(record @ Entity::Record(..)) => Some(record.clone()),
+        _ => None,
+    })
+}
+
+/// Returns the selected or opened record.
+pub fn selected(model: &Model) -> Option<Entity> {
+    Some(identity(&model.records.as_ref()?.detail.as_ref()?.record))
+}
+
+/// Starts a search, which replaces the previous one.
+fn search(model: &mut Model, request: SearchRequest, from: Option<(String, StartAt)>) -> Vec<Cmd> {
+    let serial = model.revision;
+    let mut browser = RecordBrowser::new(request.clone(), from, serial, model.clock);
+    model.detail_top = 0;
+    if model.playback.replay.is_some() {
+        browser.latest.state = SearchState::Failed("recordings do not contain records".into());
+        model.records = Some(browser);
+        return Vec::new();
+    }
+    model.records = Some(browser);
+    vec![Cmd::Task(TaskCommand::Search(serial, Box::new(request)))]
+}
+
+/// Repeats the search from its first page, after a change to it.
+fn search_again(model: &mut Model, change: impl FnOnce(&mut RecordBrowser)) -> Vec<Cmd> {
+    let Some(mut browser) = model.records.take() else { return Vec::new() };
+    change(&mut browser);
+    let start = match &browser.from {
+        Some((_, position)) => SearchStart::From(*position),
+        None if browser.is_following() => SearchStart::Follow,
+        None => SearchStart::Newest,
+    };
+    search(model, SearchRequest { start, ..browser.request }, browser.from)
+}
+
+/// Shows a report of the search.
+pub fn updated(model: &mut Model, update: SearchUpdate) {
+    let is_opened = opened(model).is_some();
+    let is_current =
+        |browser: &&mut RecordBrowser| browser.is_running() && browser.latest.serial == update.serial;
+    let Some(browser) = model.records.as_mut().filter(is_current) else { return };
+    if model.frozen.is_some() && browser.is_following() && browser.count() > 0 {
+        browser.held = Some(update);
+    } else {
+        browser.apply(update, model.clock, is_opened);
+    }
+}
+
+/// Runs a command of the records page.
+pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
+    let Some(browser) = &model.records else { return Vec::new() };
+    match action {
+        RecordAction::Search => {
+            let input = browser.request.query.as_ref().map(|query| query.input.clone()).unwrap_or_default();
+            model.open(Overlay::RecordInput { field: RecordField::Query, input, error: None })
+        }
+        RecordAction::From => {
+            let input = browser.from.as_ref().map(|(text, _)| text.clone()).unwrap_or_default();
+            model.open(Overlay::RecordInput { field: RecordField::From, input, error: None })
+        }
+        RecordAction::Follow if browser.is_following() => stop(model),
+        RecordAction::Follow => {
+            let request = SearchRequest { start: SearchStart::Follow, ..browser.request.clone() };
+            search(model, request, None)
+        }
+        RecordAction::Older => turn_page(model, true),
+        RecordAction::Newer => turn_page(model, false),
+        RecordAction::AllPartitions => {
+            let all = RecordSource { partition: None, ..source_of(&browser.request) };
+            model.path.pop();
+            model.path.push(Page::Detail(Entity::Records(all)));
+            search_again(model, |browser| browser.request.partition = None)
+        }
+        RecordAction::Uncommitted => search_again(model, |browser| {
+            browser.request.isolation = match browser.request.isolation {
+                IsolationLevel::ReadCommitted => IsolationLevel::ReadUncommitted,
+                IsolationLevel::ReadUncommitted => IsolationLevel::ReadCommitted,
+            };
+        }),
+        RecordAction::Raw => search_again(model, |browser| browser.request.is_raw ^= true),
+        RecordAction::CopyValue | RecordAction::CopyRecord => copy(model, action),
+    }
+}
+
+/// Returns to the newest records.
+pub fn reload(model: &mut Model) -> Vec<Cmd> {
+    search_again(model, |browser| browser.from = None)
+}
+
+/// Handles esc: stops the search, or clears it. Returns `None` if there is nothing to undo on this page.
+pub fn back(model: &mut Model) -> Option<Vec<Cmd>> {
+    let browser = model.records.as_ref().filter(|_| model.lists_records() && !model.in_detail)?;
+    let has_query = browser.request.query.is_some();
+    if browser.is_following() || (browser.is_running() && has_query) {
+        return Some(stop(model));
+    }
+    has_query.then(|| search_again(model, |browser| browser.request.query = None))
+}
+
+fn stop(model: &mut Model) -> Vec<Cmd> {
+    if let Some(browser) = &mut model.records {
+        (browser.latest.state, browser.held, browser.as_of) = (SearchState::Stopped, None, model.clock);
+    }
+    vec![Cmd::Task(TaskCommand::CancelSearch)]
+}
+
+fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
+    let Some((browser, found)) = model.records.as_ref().and_then(|browser| Some((browser, browser.found()?)))
+    else {
+        return model.notify("no records have been read yet");
+    };
+    let covered = found.covered.iter();
+    let start = match is_older {
+        true if !found.has_older => return model.notify("there are no older records"),
+        false if !found.has_newer => {
+            return model.notify("these were the newest records: r reloads, f follows");
+        }
+        true => SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect()),
+        false => SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect()),
+    };
+    let (request, from) = (SearchRequest { start, ..browser.request.clone() }, browser.from.clone());
+    search(model, request, from)
+}
+
+fn copy(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
+    let Some(detail) = model.records.as_ref().and_then(|browser| browser.detail.clone()) else {
+        return model.notify("no record is selected");
+    };
+    let record = &detail.record;
+    let (what, text) = match (action, record.contents().1) {
+        (RecordAction::CopyRecord, _) => {
+            let mut line = Vec::new();
+            let written = json::write(&mut line, &record.borrow(), &record.decoded, JsonStyle::default());
+            ("the record as JSON", written.ok().and_then(|()| String::from_utf8(line).ok()))
+        }
+        (_, value @ Content::Binary(_)) => ("the value as base64", value.to_text()),
+        (_, value) => ("the value", value.to_text()),
+    };
+    let Some(text) = text else { return model.notify("the value is null: J copies the whole record") };
+    let size = format::bytes(text.len() as u64);
+    if text.chars().count() > COPY_MAX {
+        return model.notify(format!("not copied: {size} is too much for a terminal; use the $ command"));
+    }
+    model.show_notice(format!("copied {what} ({size})"));
+    vec![Cmd::Copy(text)]
+}
+
+/// Handles a key while the query or the start position is typed.
+pub fn input_key(model: &mut Model, key: Key, field: RecordField, mut input: String) -> Vec<Cmd> {
+    let mut error = None;
+    match key.code {
+        KeyCode::Esc => return Vec::new(),
+        KeyCode::Enter => match submit(model, field, input.trim()) {
+            Ok(wanted) => return wanted,
+            Err(wrong) => error = Some(wrong),
+        },
+        _ => _ = text_input::edit(&mut input, key),
+    }
+    model.open(Overlay::RecordInput { field, input, error })
+}
+
+/// Searches with the typed value. An empty one removes the query or the position.
+fn submit(model: &mut Model, field: RecordField, input: &str) -> Result<Vec<Cmd>, String> {
+    let now = Timestamp::from_millisecond(model.clock.0).unwrap_or_default();
+    let input = Some(input).filter(|input| !input.is_empty());
+    match field {
+        RecordField::Query => {
+            let query = input.map(|input| Query::parse(input, now)).transpose().map_err(|e| e.to_string())?;
+            Ok(search_again(model, |browser| browser.request.query = query))
+        }
+        RecordField::From => {
+            let parse =
+                |text: &str| LogPosition::parse(text, now).map(|at| (text.to_owned(), StartAt::from(at)));
+            let from = input.map(parse).transpose().map_err(|error| error.to_string())?;
+            Ok(search_again(model, |browser| browser.from = from.filter(|(_, at)| *at != StartAt::Latest)))
+        }
+    }
+}
+
+/// Selects the row under the mouse. Returns true if it was selected already, and should be opened.
+pub fn click(model: &mut Model, mouse: Mouse) -> bool {
+    let (panes, at) = (RecordPanes::of(model), (mouse.column, mouse.row).into());
+    model.in_detail = panes.record.is_some_and(|pane| pane.contains(at));
+    let Some(browser) = model.records.as_mut().filter(|_| panes.table.contains(at)) else { return false };
+    let Some(row) = usize::from(mouse.row - panes.table.y).checked_sub(1) else { return false };
+    let position = browser.top + row;
+    position < browser.count() && std::mem::replace(&mut browser.position, position) == position
+}
+
+/// Part of the screen's state that decides whether an input may be recorded.
+#[derive(Clone, Copy, Debug)]
+pub struct PrivateState {
+    is_typing: bool,
+    ignores_paste: bool,
+    is_on_list: bool,
+    is_on_record: bool,
+}
+
+impl PrivateState {
+    /// Returns the state of a model.
+    pub fn of(model: &Model) -> Self {
+        Self {
+            is_typing: matches!(model.overlay, Some(Overlay::RecordInput { .. }))
+                || (model.records.is_some()
+                    && model.stray_text.as_ref().is_some_and(|stray| stray.has_begun)),
+            ignores_paste: model.overlay.is_none(),
+            is_on_list: model.lists_records(),
+            is_on_record: matches!(model.page(), Page::Detail(Entity::Record(..))),
+        }
+    }
+
+    /// Returns true if an input between two states must not be recorded. A search text is often the content of a
+    /// record. A replay has no record to open, so it must not get the key that closes one either.
+    pub fn hides_input(self, input: &Msg, after: Self) -> bool {
+        (self.is_typing && after.is_typing)
+            || (self.ignores_paste && matches!(input, Msg::Paste(_)))
+            || (self.is_on_list && after.is_on_record)
+            || (self.is_on_record && after.is_on_list)
+    }
+}
