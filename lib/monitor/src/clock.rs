@@ -1,4 +1,4 @@
-//! The system clock, for the threads around the core. The core gets the time in its messages.
+//! The system clock, for the threads that perform I/O. All other code gets the time as an argument or in a message.
 
 use std::time::SystemTime;
 

@@ -12,15 +12,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inbox::MESSAGES;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::format::Zone;
 use kr_monitor::recording::{RecordingBuffer, RecordingStore};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
-use session::{ClusterAccess, Contexts, Session};
-use terminal::{Renderer, RendererMessage};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
@@ -33,6 +30,9 @@ use crate::model::{Model, Settings};
 use crate::theme::Theme;
 use crate::update::record_browser::PrivateState;
 use crate::update::{self, context_switch};
+use inbox::MESSAGES;
+use session::{ClusterAccess, Contexts, Session};
+use terminal::{Renderer, RendererMessage};
 
 /// Maximum number of messages that are processed before the screen is drawn again.
 const BATCH: usize = 256;

@@ -1,4 +1,4 @@
-//! State of the menu of actions and of the dialogs that follow it. [`crate::update::change_dialog`] handles their keys.
+//! State of the menu of actions and of the dialogs that follow it. `update/change_dialog.rs` handles their keys.
 
 use super::form::{Form, FormKind};
 use super::{ChangeRequest, CommandResult, RiskLevel};

@@ -19,15 +19,17 @@ use kr_monitor::recording::{RecordedSettings, RecordedState};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
-use msg::Cmd;
 
 use crate::change::dialog::{ActionEntry, Dialog};
 use crate::change::form::Form;
 use crate::tables::list::List;
-use crate::tables::{Entity, RecordSource, RowId, Table, TransactionKey};
-use crate::tables::{acls, brokers, events, groups, lab, partitions, quorum, topics, transactions};
+use crate::tables::{
+    Entity, RecordSource, RowId, Table, TransactionKey, acls, brokers, events, groups, lab, partitions,
+    quorum, topics, transactions,
+};
 use crate::theme::Theme;
 use contexts::{ContextColor, ContextPicker};
+use msg::Cmd;
 use playback::Playback;
 use records::{RecordBrowser, RecordField};
 

@@ -26,9 +26,9 @@ use std::time::Duration;
 use kr_client::admin::{Acl, TopicPartition};
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
-use measure::Measure;
 
 use crate::theme::Tone;
+use measure::Measure;
 
 /// Row of a table; valid only for one snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,10 +6,11 @@
 pub mod escape;
 mod symbols;
 
-use escape::escaped;
 use kr_monitor::alarms::Severity;
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
+
+use escape::escaped;
 
 pub use symbols::Symbols;
 

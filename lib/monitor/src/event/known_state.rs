@@ -1,7 +1,7 @@
 //! Latest known state of brokers, quorum and topics, combined from responses.
 //!
 //! A response may be older than the known state, so neither a partition nor the quorum ever returns to a lower leader
-//! epoch. The model adds ages, screens and rates.
+//! epoch. [`crate::state`] adds ages and rates.
 
 use std::sync::Arc;
 

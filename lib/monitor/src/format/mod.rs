@@ -1,4 +1,4 @@
-//! Formats times, durations and numbers for the screen.
+//! Formats times, durations and numbers as the screen, alarms and explanations show them.
 
 pub mod line;
 pub mod words;

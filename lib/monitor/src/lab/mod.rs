@@ -6,10 +6,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use kr_wire::ids::NodeId;
-use report::Report;
 use serde::{Deserialize, Serialize};
 
 use crate::snapshot::Time;
+use report::Report;
 
 /// Number of faults that are stored.
 const FAULTS_MAX: usize = 100;

@@ -1,7 +1,7 @@
 //! Requests to the poller.
 //!
-//! The sender never waits: results arrive later as updates. Equal [`DataRequest`]s are sent only once while a request is
-//! running.
+//! The sender never waits: results arrive later as updates. Equal [`DataRequest`]s are sent only once while a request
+//! is running.
 
 use std::sync::Arc;
 

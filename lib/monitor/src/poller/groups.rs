@@ -101,7 +101,7 @@ impl GroupWatch {
         request
     }
 
-    /// Keeps the histories of a poll, and drops those that have ended. Returns the observations for the core.
+    /// Keeps the histories of a poll, and drops those that have ended. Returns the observations to report.
     pub(super) fn learn(&mut self, poll: GroupPoll) -> [Observation; 2] {
         let now = poll.reports.as_of;
         self.histories.extend(poll.histories);

@@ -1,9 +1,8 @@
 //! Owner of the Kafka client. Runs the scheduled polls, follows the metadata log if that is allowed, and reports
 //! observations, events and failures.
 //!
-//! The decisions are made elsewhere: [`schedule`] determines the time of polls, [`convert`] interprets
-//! responses, [`crate::event::detector`] and [`crate::metadata_log`] find changes. Failures are reported and never end the
-//! poller.
+//! The decisions are made elsewhere: [`schedule`] determines the time of polls, [`convert`] interprets responses,
+//! [`crate::event::detector`] and [`crate::metadata_log`] find changes. Failures are reported and never end the poller.
 //!
 //! ```text
 //!   PollerCommand ──► run ──Start(poll)──► a task with the client ──FinishedPoll──► run ──► ClusterUpdate
@@ -33,12 +32,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use displayed::DisplayedContent;
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error, Options};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
-use schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, sleep_until};
@@ -51,11 +48,13 @@ use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::unrecorded::UnrecordedObservation;
 use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
 use diagnosis::TransactionScan;
+use displayed::DisplayedContent;
 use groups::{GroupPoll, GroupWatch};
 use hedge::Hedges;
 use observer::NonTopicState;
 use polls::PollInput;
 use requests::EndOffsetsRequest;
+use schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
 use throughput_scan::{ThroughputRequest, ThroughputScan, TopicLogs};
 use topic_configs::TopicConfigs;
 use traffic::{RequestMeter, RequestTotals};

@@ -1,8 +1,8 @@
 //! Task that follows the metadata log. It finds the quorum leader, starts at the beginning of the log or at a snapshot,
 //! and forwards the committed changes. If the leader changes, it continues at the same offset with the new one.
 //!
-//! [`crate::metadata_log`] interprets the records. If the cluster denies access to the log, this is reported once and the
-//! poller continues without it.
+//! [`crate::metadata_log`] interprets the records. If the cluster denies access to the log, this is reported once and
+//! the poller continues without it.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Processes the results of polls: reports observations and failures to the core, and adjusts the schedule to the
+//! Processes the results of polls: reports observations and failures, and adjusts the schedule to the
 //! changes that they reveal.
 
 use std::time::Duration;

@@ -125,7 +125,8 @@ pub enum RecordedMessage {
     },
 }
 
-/// Entry of a recording. Variants without a comment store the [`RecordedMessage`] or [`ClusterUpdate`] of the same name.
+/// Entry of a recording. Variants without a comment store the [`RecordedMessage`] or [`ClusterUpdate`] of the same
+/// name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum RecordedEntry {
     /// Complete state; the first entry after an interruption.

@@ -2,7 +2,7 @@
 //!
 //! Every observation is an [`ObservedValue`]: the value, the time of the response, and its source. If a value is
 //! unknown, there is an [`UnknownReason`] instead, never a sentinel. These types contain no logic: the poller creates
-//! them, the model applies them, and recordings store them.
+//! them, [`crate::state`] applies them, and recordings store them.
 //!
 //! The partitions of a topic are stored together in a [`TopicColumns`]. A newer response replaces only the topics that
 //! changed, so that snapshots can be compared quickly by pointer.

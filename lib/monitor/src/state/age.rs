@@ -1,6 +1,6 @@
 //! Ages of outdated values. The snapshot keeps the last response about each object, also after its polls have stopped
-//! or failed. A value is current for a few intervals of its poll ([`crate::poller::schedule`]). After that, pages show it
-//! with its age, and explanations do not rely on it.
+//! or failed. A value is current for a few intervals of its poll ([`crate::poller::schedule`]). After that, pages show
+//! it with its age, and explanations do not rely on it.
 //!
 //! Ages count from the time of the snapshot, so they hold for the past as well.
 

@@ -8,10 +8,10 @@ use kr_client::admin::TotalLag;
 use kr_client::health::{Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
+use super::age::DETAILS_CURRENT;
+use super::samples::Samples;
 use super::{ClusterState, ENDS_MAX, bound};
 use crate::snapshot::{Group, GroupDetail, GroupOffset, GroupReport, ObservedValue, Time, UnknownReason};
-use crate::state::age::DETAILS_CURRENT;
-use crate::state::samples::Samples;
 
 /// Minimum time between two samples. Groups are polled again whenever the screen scrolls.
 pub const SAMPLE_INTERVAL: Duration = Duration::from_secs(3);

@@ -21,18 +21,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use age::OFFSETS_CURRENT;
-use diagnosis::Diagnosis;
-use event_groups::EventGroup;
-use event_index::EventIndex;
-use health::Counts;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
-use partition_columns::PartitionColumns;
-use samples::Samples;
 use serde::{Deserialize, Serialize};
 use serde_with::As;
-use topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
 
 use crate::event::scope::Scope;
 use crate::event::{BrokerChange, Change, Event, EventTime};
@@ -47,6 +39,14 @@ use crate::snapshot::{
     TopicColumns, TopicConfig, Topics, UnknownReason,
 };
 use crate::stored_as::ErrFirst;
+use age::OFFSETS_CURRENT;
+use diagnosis::Diagnosis;
+use event_groups::EventGroup;
+use event_index::EventIndex;
+use health::Counts;
+use partition_columns::PartitionColumns;
+use samples::Samples;
+use topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
 
 pub use groups::{GroupAnalysis, GroupTrack, SAMPLE_INTERVAL};
 

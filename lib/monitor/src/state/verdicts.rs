@@ -6,9 +6,9 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 
 use super::ClusterState;
+use super::health::{Health, MinIsr};
+use super::topic_summary::{self, TopicCriteria, TopicSummary};
 use crate::snapshot::{Known, ObservedValue, OngoingReassignment, TopicColumns};
-use crate::state::health::{Health, MinIsr};
-use crate::state::topic_summary::{self, TopicCriteria, TopicSummary};
 
 impl ClusterState {
     /// Updates the totals if topics, configs or reassignments changed.
