@@ -9,10 +9,10 @@ use kr_wire::message::EncodeError;
 use kr_wire::primitives::DecodeError;
 
 use crate::attempt::{Attempt, ResourceName};
-use crate::connection::SecurityError;
 use crate::options::{Address, OptionsError};
 use crate::required_right::{denied_resource, required_right};
 use crate::safety::Refusal;
+use crate::security_error::SecurityError;
 
 kr_text::named_enum! {
     /// Class of an error, which determines what the caller can do.

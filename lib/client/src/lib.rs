@@ -18,14 +18,18 @@
 
 pub mod admin;
 mod attempt;
+mod bootstrap;
 pub mod calls;
 pub mod cluster_view;
 pub mod connection;
 pub mod consume;
+pub mod consumer_protocol;
 pub mod error;
+mod fetch;
 pub mod group;
 pub mod health;
 pub mod journal;
+mod metadata_request;
 pub mod options;
 mod pool;
 pub mod private_file;
@@ -35,9 +39,11 @@ mod required_right;
 mod retry;
 mod routing;
 pub mod safety;
+mod security_error;
 pub mod share;
 mod silence;
 pub mod tap;
+mod topic_partition;
 pub mod undo;
 pub mod versions;
 
@@ -60,10 +66,11 @@ pub use consume::{
 pub use error::{Error, ErrorClass};
 pub use group::{GroupConsumer, GroupEvent, GroupOptions};
 pub use kr_wire::error_code::ErrorCode;
+pub use metadata_request::Topics;
 pub use options::{Address, Options};
 pub use produce::{Producer, ProducerOptions, Transaction};
 pub use records::{BatchFacts, ConsumedRecord, Header, HeaderRefs, NewRecord, RecordRef};
-pub use routing::{ResponseWithOrigin, Route, Topics};
+pub use routing::{ResponseWithOrigin, Route};
 pub use share::{AcknowledgeType, ShareChunk, ShareConsumer, ShareEvent, ShareOptions};
 
 /// Boxed future with an erased type.
@@ -98,7 +105,7 @@ impl Client {
     ///
     /// Fails with [`Error::NoBroker`] if none can be reached, without retries.
     pub async fn connect(options: Options) -> Result<Self, Error> {
-        let (connection, metadata) = routing::bootstrap(&options).await?;
+        let (connection, metadata) = bootstrap::bootstrap(&options).await?;
         let mut view = ClusterView::default();
         view.update(&metadata, false);
         let pool = Pool::default();

@@ -131,7 +131,7 @@ mod tests {
 
     #[test]
     fn stalled_handshakes_are_retried_and_rejected_ones_are_not() {
-        use crate::connection::SecurityError;
+        use crate::security_error::SecurityError;
         let (again, after_a_second) = (RetryDecision::Again(StaleCache::Metadata), Duration::from_secs(1));
         for (source, verdict) in [
             (SecurityError::TooSlow { step: "SASL", after: after_a_second }, again),

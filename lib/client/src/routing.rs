@@ -8,32 +8,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
-use kafka_protocol::messages::{DescribeClusterRequest, FindCoordinatorRequest, MetadataRequest, TopicName};
+use kafka_protocol::messages::{FindCoordinatorRequest, MetadataRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::message::StrBytes;
-use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
-use kr_wire::messages::metadata_response::MetadataResponseBroker;
-use kr_wire::messages::{DescribeClusterResponse, FindCoordinatorResponse, MetadataResponse};
-use tokio::task::JoinSet;
+use kr_wire::messages::FindCoordinatorResponse;
 use tokio::time::Instant;
 
-use crate::admin::CONTROLLERS;
 use crate::attempt::Attempt;
+use crate::bootstrap::comma_separated;
 use crate::calls::{Call, EncodedBody};
 use crate::cluster_view::{Broker, Partition, Topic};
-use crate::connection::{Connection, SecurityError, decode};
+use crate::connection::{Connection, decode};
 use crate::error::Error;
-use crate::options::security::Protocol;
-use crate::options::{Address, Options};
+use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
+use crate::options::Address;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::{BoxFuture, Client, silence};
-
-/// Version of the first Metadata request, which is sent before the broker has reported its versions. Kafka 2.1 to 4.x
-/// support it.
-const FIRST_METADATA: i16 = 7;
 
 /// Maximum age of metadata for producers and consumers, `metadata.max.age.ms`. Kafka's default of 5 minutes is too long
 /// for a producer whose leader is disconnected and does not know that it was replaced.
@@ -109,15 +101,6 @@ impl<'a> AnyRequest<'a> {
     fn of<R: Call>(build: &'a (dyn Fn(i16) -> EncodedBody + Sync)) -> Self {
         Self { key: R::KEY, name: R::NAME, build }
     }
-}
-
-/// Topics in a Metadata request.
-#[derive(Clone, Copy, Debug)]
-pub enum Topics<'a> {
-    /// All topics.
-    All,
-    /// These topics, possibly none.
-    Named(&'a [&'a str]),
 }
 
 /// Retries of a call, with their number, pauses and the deadline.
@@ -510,21 +493,6 @@ fn check_error<R: Call>(what: &str, response: &R::Response) -> Result<(), Error>
     code.ok().map_err(|code| Error::broker(what, code, message))
 }
 
-/// Creates a Metadata request that never creates topics.
-pub(crate) fn metadata_request(topics: Topics<'_>) -> MetadataRequest {
-    let topics = match topics {
-        Topics::All => None,
-        Topics::Named(names) => {
-            let named = |name: &&str| {
-                let name = TopicName(StrBytes::from_string((*name).to_owned()));
-                MetadataRequestTopic::default().with_name(Some(name))
-            };
-            Some(names.iter().map(named).collect())
-        }
-    };
-    MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false)
-}
-
 fn coordinator(response: &FindCoordinatorResponse, version: i16, what: &str) -> Result<Broker, Error> {
     let invalid = |reason: &str| Error::InvalidResponse {
         address: "the broker".to_owned(),
@@ -543,112 +511,4 @@ fn coordinator(response: &FindCoordinatorResponse, version: i16, what: &str) -> 
     let port = u16::try_from(port).map_err(|_| invalid("the port of the coordinator is invalid"))?;
     let id = NodeId::from_wire(id.0).ok_or_else(|| invalid("the coordinator has no id"))?;
     Ok(Broker { id, address: Address { host: host.as_str().to_owned(), port }, rack: None })
-}
-
-/// Delay between the requests to successive bootstrap brokers. Nearby brokers respond within this time, so no further
-/// connections are needed.
-const HEAD_START: Duration = Duration::from_millis(5);
-
-/// The same delay if a connection needs handshakes or a proxy. Each further attempt would be a login that is abandoned
-/// half-way, which brokers log as a failure.
-const SLOW_HEAD_START: Duration = Duration::from_millis(250);
-
-/// Connects to the bootstrap brokers and uses the first one that responds. The next one is tried as soon as one has
-/// failed or used up its head start.
-///
-/// Without SASL, ApiVersions and Metadata are sent together, so that the client is ready after one round trip.
-pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
-    // An error in the client's own stores or credentials affects all brokers.
-    options.prepare_security()?;
-    let is_quick = options.security.protocol() == Protocol::Plaintext && options.tunnel.is_direct();
-    let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
-    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), JoinSet::new());
-    let mut last = None;
-    loop {
-        if let Some(address) = untried.next() {
-            let options = options.clone();
-            attempts.spawn(async move { introduce(&address, &options).await });
-        }
-        let attempt = tokio::select! {
-            attempt = attempts.join_next() => attempt,
-            () = tokio::time::sleep(head_start), if !untried.as_slice().is_empty() => continue,
-        };
-        let Some(attempt) = attempt else { break };
-        match attempt {
-            Ok(Ok(connected)) => return Ok(connected),
-            Ok(Err(error)) => {
-                let is_more_telling = last.is_none() || matches!(error, Error::Security { .. });
-                last = if is_more_telling { Some(Box::new(error)) } else { last };
-            }
-            // A task that was cancelled or panicked says nothing about the broker.
-            Err(_) => {}
-        }
-    }
-    match last {
-        // The broker was reachable, so "cannot reach a broker" would be wrong.
-        Some(error) if matches!(*error, Error::Security { .. }) => Err(*error),
-        source => Err(Error::NoBroker { addresses: comma_separated(&options.bootstrap), source }),
-    }
-}
-
-async fn introduce(
-    address: &Address,
-    options: &Options,
-) -> Result<(Arc<Connection>, MetadataResponse), Error> {
-    let wait = options.request_timeout.min(options.timeout);
-    let connection = Connection::open(address, options).await?;
-    if options.controllers {
-        connection.handshake(wait).await?;
-        let version = connection.choose(DescribeClusterRequest::KEY, DescribeClusterRequest::NAME)?;
-        let controllers = connection.call(version, controllers_request(), wait).await?;
-        return Ok((Arc::new(connection), of_controllers(controllers)?));
-    }
-    let early = || metadata_request(Topics::Named(&[]));
-    let (versions, metadata) =
-        tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
-    versions?;
-    if let Ok(metadata) = metadata {
-        return Ok((Arc::new(connection), metadata));
-    }
-    // The assumed version was wrong. Brokers close the connection after a request with an unsupported version.
-    let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
-    let connection =
-        if connection.is_open() { connection } else { Connection::open(address, options).await? };
-    connection.handshake(wait).await?;
-    match connection.call(version, early(), wait).await {
-        Ok(metadata) => Ok((Arc::new(connection), metadata)),
-        // A listener with SASL answers ApiVersions, but closes the connection after any other request without
-        // authentication.
-        Err(Error::Disconnected { address, .. }) if !options.security.protocol().is_sasl() => {
-            Err(Error::Security { address, source: SecurityError::WantsSasl })
-        }
-        Err(error) => Err(error),
-    }
-}
-
-/// Creates the equivalent of a Metadata request for controllers (KIP-919).
-fn controllers_request() -> DescribeClusterRequest {
-    DescribeClusterRequest::default().with_endpoint_type(CONTROLLERS)
-}
-
-/// Converts the list of controllers to Metadata, so that requests are sent to them like to brokers.
-fn of_controllers(response: DescribeClusterResponse) -> Result<MetadataResponse, Error> {
-    let message = response.error_message.as_ref().map(|text| text.as_str());
-    ErrorCode(response.error_code)
-        .ok()
-        .map_err(|code| Error::broker("list the controllers", code, message))?;
-    let node = |node: &DescribeClusterBroker| {
-        MetadataResponseBroker::default()
-            .with_node_id(node.broker_id)
-            .with_host(node.host.clone())
-            .with_port(node.port)
-    };
-    Ok(MetadataResponse::default()
-        .with_cluster_id(Some(response.cluster_id.clone()))
-        .with_controller_id(response.controller_id)
-        .with_brokers(response.brokers.iter().map(node).collect()))
-}
-
-fn comma_separated(addresses: &[Address]) -> String {
-    addresses.iter().map(Address::to_string).collect::<Vec<_>>().join(", ")
 }

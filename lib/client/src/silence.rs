@@ -12,8 +12,8 @@ use tokio::time::timeout;
 
 use crate::Client;
 use crate::error::Error;
+use crate::metadata_request::Topics;
 use crate::options::{Address, Options};
-use crate::routing::Topics;
 
 /// Time without a response after which the next broker is asked. Kafka answers fast requests within milliseconds.
 const SILENCE: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use kr_client::group::protocol::decode_assignment;
+use kr_client::consumer_protocol::decode_assignment;
 use kr_wire::batch::{Batch, Limit};
 use kr_wire::group_records::{GroupMetadataValue, GroupRecord, OffsetCommitValue};
 use kr_wire::ids::TopicId;

@@ -19,8 +19,9 @@ use super::{AclOperation, wire_text};
 use crate::Client;
 use crate::calls::Call;
 use crate::error::Error;
+use crate::metadata_request::{Topics, metadata_request};
 use crate::pool::ConnectionUse;
-use crate::routing::{Route, Topics, metadata_request};
+use crate::routing::Route;
 use crate::safety::Operation;
 
 /// First version of Metadata with authorized operations.

@@ -4,13 +4,13 @@ use kafka_protocol::messages::DescribeClusterRequest;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 
-use super::nodes::CONTROLLERS;
 use crate::Client;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
+use crate::metadata_request::{CONTROLLERS, Topics};
 use crate::options::Address;
 use crate::pool::ConnectionUse;
-use crate::routing::{Route, Topics};
+use crate::routing::Route;
 use crate::versions::{Feature, NodeVersions};
 
 /// Description of a cluster.

@@ -11,11 +11,11 @@ use kafka_protocol::messages::{BrokerId, OffsetForLeaderEpochRequest, TopicName}
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::messages::offset_for_leader_epoch_response::EpochEndOffset;
 
-use super::groups::TopicPartition;
 use super::{check_code, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// `OffsetsForLeaderEpochRequest.DEBUGGING_REPLICA_ID`: neither a consumer nor a follower.
 const DEBUGGING_REPLICA_ID: i32 = -2;

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::error_code::ErrorCode;
 
-use super::groups::TopicPartition;
 use super::producers::ActiveProducer;
 use super::transactions::{TransactionDescription, TransactionFilter};
 use super::visibility::Listing;
 use crate::Client;
 use crate::error::Error;
-use crate::routing::Topics;
+use crate::metadata_request::Topics;
+use crate::topic_partition::TopicPartition;
 
 /// Topic whose leaders are the transaction coordinators.
 const STATE_TOPIC: &str = "__transaction_state";

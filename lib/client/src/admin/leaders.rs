@@ -8,11 +8,12 @@ use std::time::Duration;
 use kr_wire::ids::NodeId;
 
 use super::all_results;
-use super::groups::TopicPartition;
 use super::partitions::PartitionResult;
 use crate::Client;
 use crate::error::Error;
-use crate::routing::{RetryLoop, Route, Topics};
+use crate::metadata_request::Topics;
+use crate::routing::{RetryLoop, Route};
+use crate::topic_partition::TopicPartition;
 
 impl Client {
     /// Repeats a request until every partition has a result or a permanent error, or the deadline has passed. `what`

@@ -9,11 +9,11 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
 
-use super::groups::TopicPartition;
 use super::{all_results, by_partition, check_code, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// Log directory of a broker.
 #[derive(Debug)]

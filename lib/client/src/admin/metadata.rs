@@ -9,9 +9,10 @@ use kr_wire::messages::MetadataResponse;
 use crate::Client;
 use crate::calls::Call;
 use crate::error::Error;
+use crate::metadata_request::{Topics, metadata_request};
 use crate::options::Address;
 use crate::pool::ConnectionUse;
-use crate::routing::{Route, Topics, metadata_request};
+use crate::routing::Route;
 
 /// Metadata response that has not been decoded.
 #[derive(Clone, Debug)]

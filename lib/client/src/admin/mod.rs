@@ -37,6 +37,7 @@ mod users;
 mod visibility;
 mod voters;
 
+pub use crate::topic_partition::TopicPartition;
 pub use acls::{AclFilter, AclResults, PatternFilter};
 pub use alter_configs::{AlteredConfigs, ConfigEdit, ConfigOp, list_items};
 pub use authorized::AuthorizedOperations;
@@ -51,7 +52,7 @@ pub use features::UpgradeType;
 pub use groups::{
     CommittedOffset, ConsumedPartitions, GroupDescription, GroupListing, GroupMember, GroupType, LogRange,
     MemberName, NewOffset, Offsets, Position, Positions, RemovedMember, StreamsMemberTasks, Subscription,
-    Subtopology, TaskId, Tasks, TopicPartition, Topology, TotalLag,
+    Subtopology, TaskId, Tasks, Topology, TotalLag,
 };
 pub use hanging::{HangReason, OpenTransaction, OpenTransactions, TransactionVerdict};
 pub use kr_kafka::acl::{
@@ -66,7 +67,6 @@ pub use metadata::MetadataBytes;
 pub use metadata_copy::{MetadataCopy, MetadataLeader};
 pub use metadata_follow::{FollowResult, LogBatch, MetadataFollower};
 pub use metadata_log::{MetadataLogRequest, MetadataLogResponse, SnapshotPart};
-pub(crate) use nodes::CONTROLLERS;
 pub use nodes::{Node, Nodes, QuorumRole};
 pub(crate) use offsets::RetryLimit;
 pub use offsets::{FoundOffset, OffsetSpec};

@@ -16,13 +16,11 @@ use super::quorum::{QuorumNode, QuorumStatus};
 use super::{all_results, check_code};
 use crate::Client;
 use crate::error::{Error, ErrorClass};
+use crate::metadata_request::CONTROLLERS;
 use crate::options::Address;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
 use crate::versions::Feature;
-
-/// `DescribeClusterRequest.EndpointType` of controllers (KIP-919).
-pub(crate) const CONTROLLERS: i8 = 2;
 
 /// Maximum time to wait for a controller, which clients often cannot reach.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(3);

@@ -10,14 +10,15 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 
-use super::groups::TopicPartition;
 use super::{by_partition, topics_of};
 use crate::Client;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
+use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision};
-use crate::routing::{RetryLoop, Route, Topics};
+use crate::routing::{RetryLoop, Route};
+use crate::topic_partition::TopicPartition;
 
 /// Position to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

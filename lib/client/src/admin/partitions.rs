@@ -9,12 +9,12 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::elect_leaders_response::PartitionResult as PartitionElectionResult;
 
-use super::groups::TopicPartition;
 use super::offsets::{RetryLimit, is_retriable};
 use super::{by_partition, check_code, missing_in_response, topics_of};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::{RetryLoop, Route};
+use crate::topic_partition::TopicPartition;
 
 /// Kind of leader election (`ElectionType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,12 +8,13 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::describe_producers_response::ProducerState;
 
-use super::groups::{TopicPartition, repeat};
+use super::groups::repeat;
 use super::partitions::PartitionResult;
 use super::{by_partition, check_code, missing_in_response, topics_of};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// Idempotent or transactional producer that has written to a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]

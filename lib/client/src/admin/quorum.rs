@@ -1,7 +1,5 @@
 //! Metadata quorum: its leader, voters and observers, and their progress (KIP-595, KIP-836, KIP-853).
 
-use std::time::Duration;
-
 use kafka_protocol::messages::describe_quorum_request::{PartitionData, TopicData};
 use kafka_protocol::messages::{DescribeQuorumRequest, TopicName};
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
@@ -13,7 +11,6 @@ use super::{check_code, empty, wire_text};
 use crate::Client;
 use crate::calls::Call;
 use crate::error::Error;
-use crate::health::{FaultTolerance, ReplicaProgress};
 use crate::options::Address;
 use crate::pool::ConnectionUse;
 use crate::routing::{ResponseWithOrigin, RetryLoop, Route};
@@ -57,36 +54,6 @@ pub struct QuorumNode {
     pub id: NodeId,
     /// Name of the listener and its address.
     pub listeners: Vec<(String, Address)>,
-}
-
-impl QuorumStatus {
-    /// Returns the facts from which the health of a replica is determined.
-    pub fn progress(&self, replica: &QuorumReplica) -> ReplicaProgress {
-        let leader = self.voters.iter().find(|voter| Some(voter.id) == self.leader);
-        let now = leader.and_then(|leader| leader.last_fetch_ms);
-        let age = |then: Option<i64>| {
-            let ms = u64::try_from((now? - then?).max(0)).ok()?;
-            Some(Duration::from_millis(ms))
-        };
-        let lag = leader.and_then(|leader| leader.log_end_offset).zip(replica.log_end_offset);
-        ReplicaProgress {
-            lag: lag.map(|(end, own)| (end - own).max(0)),
-            fetch_age: age(replica.last_fetch_ms),
-            caught_up_age: age(replica.last_caught_up_ms),
-            is_leader_new: false,
-        }
-    }
-
-    /// Returns the fault tolerance of the quorum, with all voters or without one of them.
-    pub fn margin(&self, without: Option<NodeId>) -> FaultTolerance {
-        let voters = || self.voters.iter().filter(|voter| Some(voter.id) != without);
-        let is_lost =
-            |voter: &&QuorumReplica| Some(voter.id) != self.leader && !self.progress(voter).keeps_up();
-        FaultTolerance {
-            voters: voters().count(),
-            lost: voters().filter(is_lost).map(|voter| voter.id).collect(),
-        }
-    }
 }
 
 impl Client {
@@ -164,45 +131,4 @@ fn node(node: &describe_quorum_response::Node) -> QuorumNode {
         (listener.name.as_str().to_owned(), address)
     };
     QuorumNode { id: NodeId(node.node_id.0), listeners: node.listeners.iter().map(listener).collect() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Returns a quorum whose voters sent their last fetch this many seconds ago. The first one is the leader.
-    fn quorum(ages: &[i64]) -> QuorumStatus {
-        let voter = |(id, age): (i32, &i64)| QuorumReplica {
-            id: NodeId(id),
-            directory: None,
-            log_end_offset: Some(Offset(9)),
-            last_fetch_ms: Some(1_000_000 - age * 1000),
-            last_caught_up_ms: None,
-        };
-        QuorumStatus {
-            leader: Some(NodeId(1)),
-            leader_epoch: None,
-            high_watermark: None,
-            voters: (1..).zip(ages).map(voter).collect(),
-            observers: Vec::new(),
-            nodes: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn two_voters_cannot_lose_one() {
-        let quorum = quorum(&[0, 0, 0]);
-        assert_eq!(quorum.margin(None).can_fail(), Some(1));
-        let left = quorum.margin(Some(NodeId(3)));
-        assert_eq!((left.voters, left.majority(), left.can_fail()), (2, 2, Some(0)));
-    }
-
-    #[test]
-    fn silent_voter_does_not_count() {
-        let quorum = quorum(&[0, 0, 60]);
-        assert_eq!(quorum.margin(None).lost, [NodeId(3)]);
-        assert_eq!(quorum.margin(None).can_fail(), Some(0));
-        assert_eq!(quorum.margin(Some(NodeId(2))).can_fail(), None);
-        assert_eq!(quorum.margin(Some(NodeId(3))).can_fail(), Some(0));
-    }
 }

@@ -13,12 +13,12 @@ use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
 
-use super::groups::TopicPartition;
 use super::{by_partition, check_code, topics_of};
 use crate::Client;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// Partition reassignment in progress.
 #[derive(Clone, Debug, PartialEq, Eq)]

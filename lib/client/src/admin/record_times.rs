@@ -13,11 +13,11 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartitionResponse, IsolationLevel};
 use kr_wire::ids::{NodeId, Offset};
 
-use super::{TopicPartition, all_results};
+use super::all_results;
 use crate::Client;
-use crate::consume::ConsumerOptions;
-use crate::consume::fetch::{self, FetchRange, FetchResult};
 use crate::error::Error;
+use crate::fetch::{self, ConsumerOptions, FetchRange, FetchResult};
+use crate::topic_partition::TopicPartition;
 
 /// Maximum number of bytes per partition in a fetch of several partitions. A few records are sufficient.
 const BYTES_EACH: i32 = 16 * 1024;

@@ -13,13 +13,13 @@ use kr_wire::fetch::{
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::topic_ref::TopicRef;
 
-use super::groups::TopicPartition;
 use super::topics_of;
 use crate::Client;
-use crate::consume::fetch::{FETCH, NO_SESSION_EPOCH};
 use crate::error::Error;
+use crate::fetch::{FETCH, NO_SESSION_EPOCH};
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// `FetchRequest.DEBUGGING_CONSUMER_ID`, which is neither a consumer nor a follower.
 const DEBUGGING_REPLICA_ID: NodeId = NodeId(-2);

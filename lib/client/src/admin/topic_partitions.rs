@@ -9,12 +9,12 @@ use kafka_protocol::messages::{BrokerId, DescribeTopicPartitionsRequest, TopicNa
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition;
 
-use super::groups::TopicPartition;
 use super::wire_text;
 use crate::Client;
 use crate::calls::Call;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// Maximum number of partitions per response (`DescribeTopicPartitionsRequest.ResponsePartitionLimit`, Kafka's
 /// default).

@@ -22,9 +22,10 @@ use crate::Client;
 use crate::attempt::Attempt;
 use crate::cluster_view::Topic;
 use crate::error::Error;
+use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
-use crate::routing::{RetryLoop, Route, Topics};
+use crate::routing::{RetryLoop, Route};
 
 /// Maximum number of metadata records that a controller writes for one request.
 const RECORDS_PER_REQUEST: usize = 10_000;

@@ -11,12 +11,12 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::messages::describe_transactions_response::TransactionState;
 
-use super::groups::TopicPartition;
 use super::producers::ActiveProducer;
 use super::{Listing, all_results, check_code, missing_in_response, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// `transaction.timeout.ms` of a producer that is initialized only to fence another one. The coordinator also limits
 /// its wait for its own replicas to this time, and rejects values above `transaction.max.timeout.ms`.

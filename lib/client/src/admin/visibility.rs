@@ -19,7 +19,8 @@ use tokio::time::Instant;
 
 use super::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType, wire_text};
 use crate::error::Error;
-use crate::routing::{Route, Topics, metadata_request};
+use crate::metadata_request::{Topics, metadata_request};
+use crate::routing::Route;
 use crate::{BoxFuture, Client};
 
 /// Name that stands for all names without ACLs of their own. It appears in the authorizer's log if it is denied.

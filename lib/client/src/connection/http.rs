@@ -13,11 +13,11 @@ use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::dial::{NotConnected, dial};
-use super::failure::SecurityError;
 use super::tls::Tls;
 use crate::BoxFuture;
 use crate::options::secret::redact;
 use crate::options::{Address, Tunnel};
+use crate::security_error::SecurityError;
 
 /// Reason why a request has no response.
 #[derive(Debug, thiserror::Error)]

@@ -12,7 +12,6 @@
 //! ```
 
 mod dial;
-mod failure;
 pub mod http;
 mod opening;
 mod prepared;
@@ -55,10 +54,9 @@ use dial::NotConnected;
 use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
 
-pub use failure::{PrepareError, SecurityError};
+pub use crate::security_error::{PrepareError, SecurityError};
 pub(crate) use opening::decode;
 pub use prepared::{PreparedSecurity, prepared};
-pub use sasl::assertion::Algorithm;
 pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};

@@ -20,13 +20,13 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::dial::{Dialled, Duplex, NotConnected, dial};
-use super::failure::SecurityError;
 use super::prepared::prepared;
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
 use super::tls::Tls;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
 use crate::options::{Address, NodeLogin, Options};
+use crate::security_error::SecurityError;
 use crate::versions::NodeVersions;
 
 /// Versions of ApiVersions in the order in which they are tried: 4 (KIP-1022), 3 (KIP-511), 0 for older brokers.

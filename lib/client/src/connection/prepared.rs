@@ -3,9 +3,9 @@
 
 use crate::options::Security;
 
-use super::failure::PrepareError;
 use super::sasl::Mechanism;
 use super::tls::Tls;
+use crate::security_error::PrepareError;
 
 /// Security settings that are ready for use.
 #[derive(Clone, Debug)]

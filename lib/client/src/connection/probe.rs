@@ -16,8 +16,8 @@ use super::{Connection, SecurityError, Stream, opening};
 use crate::calls::Call;
 use crate::cluster_view::ClusterView;
 use crate::error::Error;
+use crate::metadata_request::{Topics, metadata_request};
 use crate::options::{Address, Options};
-use crate::routing::{Topics, metadata_request};
 use crate::versions::NodeVersions;
 
 kr_text::named_enum! {

@@ -12,13 +12,13 @@ use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use super::failure::TokenFailure;
 use super::http::{self, HttpError};
 use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
 use super::tls::Tls;
 use crate::options::Tunnel;
 use crate::options::secret::{HIDDEN, Secret};
+use crate::security_error::TokenFailure;
 
 /// Pauses before the retries of a request, in milliseconds.
 const PAUSES_MS: [u64; 4] = [100, 200, 400, 800];

@@ -9,7 +9,6 @@
 mod chunk;
 mod decode;
 mod delay;
-pub(crate) mod fetch;
 mod locating;
 mod notice;
 mod ranges;
@@ -17,10 +16,8 @@ mod responses;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -28,49 +25,19 @@ use tokio::time::Instant;
 use crate::Client;
 use crate::admin::TopicPartition;
 use crate::error::Error;
+use crate::fetch;
+use crate::metadata_request::Topics;
 use crate::retry::{self, RetryDecision};
-use crate::routing::{METADATA_MAX_AGE, Topics};
+use crate::routing::METADATA_MAX_AGE;
 
 use delay::{FailureOutcome, RetryDelay};
 use locating::UnlocatedPartition;
 
+pub use crate::fetch::ConsumerOptions;
 pub use chunk::{Chunk, LogMarks, OpenBatch, StoredBatch};
 pub(crate) use decode::decode_ranges;
 pub use notice::ReadNotice;
 pub use ranges::{LocatedRange, OffsetRange, ReadPlan, StartAt, StopBefore};
-
-/// Options of a consumer, named as Kafka's.
-#[derive(Clone, Debug)]
-pub struct ConsumerOptions {
-    /// `isolation.level`.
-    pub isolation: IsolationLevel,
-    /// `client.rack`; by default, that of the client.
-    pub rack: Option<String>,
-    /// `fetch.max.wait.ms`.
-    pub max_wait: Duration,
-    /// `fetch.min.bytes`.
-    pub min_bytes: i32,
-    /// `fetch.max.bytes` per leader. Also the approximate size of the buffer above which no more records are fetched.
-    pub max_bytes: i32,
-    /// `max.partition.fetch.bytes`.
-    pub partition_max_bytes: i32,
-    /// Maximum size of a decompressed batch in bytes.
-    pub batch_max_bytes: usize,
-}
-
-impl Default for ConsumerOptions {
-    fn default() -> Self {
-        Self {
-            isolation: IsolationLevel::ReadCommitted,
-            rack: None,
-            max_wait: Duration::from_millis(500),
-            min_bytes: 1,
-            max_bytes: 2 * 1024 * 1024,
-            partition_max_bytes: 1024 * 1024,
-            batch_max_bytes: 256 * 1024 * 1024,
-        }
-    }
-}
 
 /// Partition that is being read.
 #[derive(Debug)]

@@ -9,10 +9,10 @@ use kr_wire::ids::{NodeId, Offset};
 use tokio::time::Instant;
 
 use super::delay::RetryDelay;
-use super::fetch::FetchResult;
 use super::{Chunk, Consumer, LogMarks, ReadEvent, ReadNotice, decode};
 use crate::admin::TopicPartition;
 use crate::error::Error;
+use crate::fetch::FetchResult;
 use crate::retry::{self, RetryDecision};
 
 /// Time for which a replica preferred by the leader is used before the leader is asked again, `metadata.max.age.ms`.

@@ -9,11 +9,13 @@ use kr_wire::ids::Offset;
 use kr_wire::messages::JoinGroupResponse;
 use tokio::time::Instant;
 
-use super::{GroupConsumer, protocol};
+use super::GroupConsumer;
 use crate::admin::{TopicPartition, wire_text};
 use crate::consume::{Chunk, ReadPlan, StartAt};
+use crate::consumer_protocol;
 use crate::error::Error;
-use crate::routing::{METADATA_MAX_AGE, Topics};
+use crate::metadata_request::Topics;
+use crate::routing::METADATA_MAX_AGE;
 
 /// Number of partitions that the leader of a group has assigned, for each topic that a member subscribes to.
 #[derive(Debug)]
@@ -30,10 +32,14 @@ impl GroupConsumer {
     ) -> Result<Vec<SyncGroupRequestAssignment>, Error> {
         let mut members = BTreeMap::new();
         for member in &joined.members {
-            let topics = protocol::decode_subscription(&member.metadata).map_err(|error| Error::Records {
-                what: format!("assign the partitions of group \"{}\"", self.options.group),
-                reason: format!("the subscription of member \"{}\" is invalid: {error}", member.member_id),
-            })?;
+            let topics =
+                consumer_protocol::decode_subscription(&member.metadata).map_err(|error| Error::Records {
+                    what: format!("assign the partitions of group \"{}\"", self.options.group),
+                    reason: format!(
+                        "the subscription of member \"{}\" is invalid: {error}",
+                        member.member_id
+                    ),
+                })?;
             members.insert(member.member_id.as_str().to_owned(), topics);
         }
         let mut names: Vec<&str> = members.values().flatten().map(|name| &**name).collect();
@@ -45,12 +51,12 @@ impl GroupConsumer {
             (Arc::from(name), topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(0)))
         });
         let counts = counted.collect();
-        let shares = protocol::range(&members, &counts);
+        let shares = consumer_protocol::range(&members, &counts);
         self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });
         let share = |(member, partitions): (String, Vec<TopicPartition>)| {
             SyncGroupRequestAssignment::default()
                 .with_member_id(wire_text(&member))
-                .with_assignment(protocol::encode_assignment(&partitions).into())
+                .with_assignment(consumer_protocol::encode_assignment(&partitions).into())
         };
         Ok(shares.into_iter().map(share).collect())
     }

@@ -8,7 +8,6 @@
 //! requests it. A member that reads without end and has joined once outlasts every temporary failure of its coordinator.
 
 mod assignment;
-pub mod protocol;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,6 +31,7 @@ use tokio::time::Instant;
 use crate::Client;
 use crate::admin::{TopicPartition, topics_of, wire_text};
 use crate::consume::{Consumer, ConsumerOptions, ReadEvent, StartAt};
+use crate::consumer_protocol;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::retry;
@@ -319,8 +319,8 @@ impl GroupConsumer {
     async fn ask_to_join(&mut self) -> Result<JoinGroupResponse, Error> {
         let millis = |span: Duration| i32::try_from(span.as_millis()).unwrap_or(i32::MAX);
         let protocol = JoinGroupRequestProtocol::default()
-            .with_name(StrBytes::from_static_str(protocol::RANGE))
-            .with_metadata(protocol::encode_subscription(&self.options.topics).into());
+            .with_name(StrBytes::from_static_str(consumer_protocol::RANGE))
+            .with_metadata(consumer_protocol::encode_subscription(&self.options.topics).into());
         let (group, member) = (GroupId(wire_text(&self.options.group)), wire_text(&self.member_id));
         let (session, rebalance) =
             (millis(self.options.session_timeout), millis(self.options.rebalance_timeout));
@@ -359,7 +359,7 @@ impl GroupConsumer {
                 0..5 => request,
                 _ => request
                     .with_protocol_type(Some(StrBytes::from_static_str(CONSUMER)))
-                    .with_protocol_name(Some(StrBytes::from_static_str(protocol::RANGE))),
+                    .with_protocol_name(Some(StrBytes::from_static_str(consumer_protocol::RANGE))),
             }
         };
         let what = format!("join group \"{}\"", self.options.group);
@@ -373,7 +373,7 @@ impl GroupConsumer {
             | ErrorCode::ILLEGAL_GENERATION => return Ok(Err(code)),
             code => return Err(self.refused("join", code)),
         }
-        let partitions = protocol::decode_assignment(&response.assignment).map_err(|error| {
+        let partitions = consumer_protocol::decode_assignment(&response.assignment).map_err(|error| {
             Error::Records { what, reason: format!("the assignment is invalid: {error}") }
         })?;
         Ok(Ok(partitions))

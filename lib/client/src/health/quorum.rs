@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use kr_wire::ids::NodeId;
 
+use crate::admin::{QuorumReplica, QuorumStatus};
+
 /// Time without a fetch after which a replica counts as silent, as in Kafka (`controller.quorum.fetch.timeout.ms`).
 /// Replicas fetch twice a second even if nothing changes.
 pub const SILENT_AFTER: Duration = Duration::from_secs(2);
@@ -93,8 +95,40 @@ impl FaultTolerance {
     }
 }
 
+impl QuorumStatus {
+    /// Returns the facts from which the health of a replica is determined.
+    pub fn progress(&self, replica: &QuorumReplica) -> ReplicaProgress {
+        let leader = self.voters.iter().find(|voter| Some(voter.id) == self.leader);
+        let now = leader.and_then(|leader| leader.last_fetch_ms);
+        let age = |then: Option<i64>| {
+            let ms = u64::try_from((now? - then?).max(0)).ok()?;
+            Some(Duration::from_millis(ms))
+        };
+        let lag = leader.and_then(|leader| leader.log_end_offset).zip(replica.log_end_offset);
+        ReplicaProgress {
+            lag: lag.map(|(end, own)| (end - own).max(0)),
+            fetch_age: age(replica.last_fetch_ms),
+            caught_up_age: age(replica.last_caught_up_ms),
+            is_leader_new: false,
+        }
+    }
+
+    /// Returns the fault tolerance of the quorum, with all voters or without one of them.
+    pub fn margin(&self, without: Option<NodeId>) -> FaultTolerance {
+        let voters = || self.voters.iter().filter(|voter| Some(voter.id) != without);
+        let is_lost =
+            |voter: &&QuorumReplica| Some(voter.id) != self.leader && !self.progress(voter).keeps_up();
+        FaultTolerance {
+            voters: voters().count(),
+            lost: voters().filter(is_lost).map(|voter| voter.id).collect(),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use kr_wire::ids::Offset;
+
     use super::*;
 
     fn state(lag: Option<i64>, fetch_age: Option<u64>, caught_up_age: Option<u64>) -> ReplicaState {
@@ -128,5 +162,41 @@ mod tests {
         assert_eq!(margin(3, &[2]), (Some(0), "one more controller down stops the quorum".to_owned()));
         assert_eq!(margin(3, &[2, 3]), (None, "no majority".to_owned()));
         assert_eq!(margin(1, &[]), (Some(0), "no other controller can take over".to_owned()));
+    }
+
+    /// Returns a quorum whose voters sent their last fetch this many seconds ago. The first one is the leader.
+    fn quorum(ages: &[i64]) -> QuorumStatus {
+        let voter = |(id, age): (i32, &i64)| QuorumReplica {
+            id: NodeId(id),
+            directory: None,
+            log_end_offset: Some(Offset(9)),
+            last_fetch_ms: Some(1_000_000 - age * 1000),
+            last_caught_up_ms: None,
+        };
+        QuorumStatus {
+            leader: Some(NodeId(1)),
+            leader_epoch: None,
+            high_watermark: None,
+            voters: (1..).zip(ages).map(voter).collect(),
+            observers: Vec::new(),
+            nodes: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn two_voters_cannot_lose_one() {
+        let quorum = quorum(&[0, 0, 0]);
+        assert_eq!(quorum.margin(None).can_fail(), Some(1));
+        let left = quorum.margin(Some(NodeId(3)));
+        assert_eq!((left.voters, left.majority(), left.can_fail()), (2, 2, Some(0)));
+    }
+
+    #[test]
+    fn silent_voter_does_not_count() {
+        let quorum = quorum(&[0, 0, 60]);
+        assert_eq!(quorum.margin(None).lost, [NodeId(3)]);
+        assert_eq!(quorum.margin(None).can_fail(), Some(0));
+        assert_eq!(quorum.margin(Some(NodeId(2))).can_fail(), None);
+        assert_eq!(quorum.margin(Some(NodeId(3))).can_fail(), Some(0));
     }
 }

@@ -9,10 +9,9 @@ mod registry;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::security::{Material, MaterialLocation, Protocol};
+use super::security::{Algorithm, Material, MaterialLocation, Protocol};
 use super::value::{InvalidValue, filled, hidden};
 use super::{Options, OptionsError, aws, login_module, secret, tunnel};
-use crate::connection::Algorithm;
 
 /// Known client property.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 
 use super::Secret;
 use super::aws::AwsOptions;
-use crate::connection::{Algorithm, PreparedSecurity, Token};
+use crate::connection::{PreparedSecurity, Token};
 
 pub use super::tls::{Material, MaterialLocation, TlsOptions};
 
@@ -98,6 +98,28 @@ pub struct OauthOptions {
     pub extensions: Vec<(String, String)>,
     /// TLS settings for the endpoint: `https.ca.*`, and `ssl.*` in `sasl.jaas.config`.
     pub endpoint_tls: TlsOptions,
+}
+
+kr_text::named_enum! {
+    /// Signature algorithm of an assertion.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum Algorithm {
+        /// RSA with SHA-256.
+        #[default]
+        Rs256 = "RS256",
+        /// ECDSA on P-256 with SHA-256.
+        Es256 = "ES256",
+    }
+
+    /// Returns the name in JSON web tokens.
+    pub fn name;
+}
+
+impl Algorithm {
+    /// Finds an algorithm by its name in JSON web tokens.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name.trim()))
+    }
 }
 
 /// Properties that begin with `sasl.oauthbearer.assertion.` (KIP-1139).

@@ -1,7 +1,7 @@
 //! Values of properties, and their errors.
 
 use super::secret::Secret;
-use crate::connection::PrepareError;
+use crate::security_error::PrepareError;
 
 /// Error in an option.
 #[derive(Debug, thiserror::Error)]

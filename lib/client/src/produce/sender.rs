@@ -25,9 +25,10 @@ use crate::Client;
 use crate::admin::TopicPartition;
 use crate::attempt::Attempt;
 use crate::error::Error;
+use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision};
-use crate::routing::{METADATA_MAX_AGE, Topics};
+use crate::routing::METADATA_MAX_AGE;
 
 /// Maximum number of records to take from the queue at once.
 const DEQUEUE_MAX: usize = 4096;

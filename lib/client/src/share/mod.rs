@@ -29,8 +29,9 @@ use crate::Client;
 use crate::admin::TopicPartition;
 use crate::consume::{StoredBatch, decode_ranges};
 use crate::error::Error;
+use crate::metadata_request::Topics;
 use crate::retry::{self, RetryDecision};
-use crate::routing::{Route, Topics};
+use crate::routing::Route;
 
 use session::{RequestResult, Session};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use kr_client::admin::TopicPartition;
-use kr_client::group::protocol::{RANGE, decode_assignment, encode_assignment, encode_subscription, range};
+use kr_client::consumer_protocol::{RANGE, decode_assignment, encode_assignment, encode_subscription, range};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::join_group_request::JoinGroupRequestProtocol;

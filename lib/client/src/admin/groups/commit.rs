@@ -12,10 +12,11 @@ use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::messages::OffsetCommitResponse;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
-use super::{TopicPartition, is_of_coordinator};
+use super::is_of_coordinator;
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// Maximum number of partitions per request, so that the record batches of the coordinator stay small.
 const PARTITIONS_PER_REQUEST: usize = 1_000;

@@ -12,13 +12,14 @@ use kr_wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
 
 use super::super::{Listing, all_results, by_partition, check_code, wire_text};
 use super::coordinators::PerGroup;
-use super::{TopicPartition, missing};
+use super::missing;
 use crate::Client;
 use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// First version of OffsetFetch that supports several groups (KIP-709).
 const MANY_GROUPS: i16 = 8;

@@ -9,12 +9,12 @@ use kafka_protocol::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest
 use kr_wire::error_code::ErrorCode;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
-use super::TopicPartition;
 use super::coordinators::PerGroup;
 use crate::Client;
 use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 impl Client {
     /// Deletes groups of any type. The result contains every group. NON_EMPTY_GROUP means that the group has members.

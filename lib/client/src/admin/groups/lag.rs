@@ -17,7 +17,8 @@ use std::fmt;
 
 use kr_wire::ids::Offset;
 
-use super::{CommittedOffset, TopicPartition};
+use super::CommittedOffset;
+use crate::topic_partition::TopicPartition;
 
 /// Bounds of a partition's log; `None` where unknown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -15,11 +15,7 @@ mod members;
 mod positions;
 mod share;
 
-use std::fmt;
-use std::sync::Arc;
-
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::PartitionId;
 
 use crate::attempt::Attempt;
 use crate::error::Error;
@@ -34,28 +30,6 @@ pub use lag::{LogRange, Position, Positions, TotalLag};
 pub use list::GroupListing;
 pub use members::{MemberName, RemovedMember};
 pub use positions::{ConsumedPartitions, Subscription};
-
-/// Partition by topic name.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
-pub struct TopicPartition {
-    /// Name of the topic.
-    pub topic: Arc<str>,
-    /// Index of the partition.
-    pub partition: PartitionId,
-}
-
-impl TopicPartition {
-    /// Creates a reference to a partition.
-    pub fn new(topic: impl Into<Arc<str>>, partition: PartitionId) -> Self {
-        Self { topic: topic.into(), partition }
-    }
-}
-
-impl fmt::Display for TopicPartition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.topic, self.partition)
-    }
-}
 
 /// Returns the error for a group that does not exist.
 fn missing(what: Attempt) -> Error {

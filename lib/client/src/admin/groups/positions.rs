@@ -14,12 +14,12 @@ use super::committed::OFFSETS_SUBJECT;
 use super::coordinators::PerGroup;
 use super::{
     CommittedOffset, GroupDescription, GroupListing, GroupType, LogRange, Offsets, Position, Positions,
-    TopicPartition,
 };
 use crate::Client;
 use crate::admin::OffsetSpec;
 use crate::error::Error;
-use crate::routing::Topics;
+use crate::metadata_request::Topics;
+use crate::topic_partition::TopicPartition;
 
 /// Topics and partitions that the members of a group read.
 #[derive(Clone, Debug, PartialEq, Eq)]

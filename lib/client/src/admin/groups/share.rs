@@ -19,10 +19,11 @@ use kr_wire::messages::describe_share_group_offsets_response::DescribeShareGroup
 use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::committed::{CommittedOffset, Offsets};
 use super::coordinators::PerGroup;
-use super::{TopicPartition, is_of_coordinator};
+use super::is_of_coordinator;
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 impl Client {
     /// Returns the start offsets of share groups. The result contains every group. Partitions that were never read have

@@ -14,9 +14,9 @@ use rustls::pki_types::PrivateKeyDer;
 use serde_json::{Map, Value};
 
 use super::oauth::read_token_file;
-use crate::connection::failure::PrepareError;
 use crate::connection::tls::private_key;
-use crate::options::security::{AssertionOptions, Material, MaterialLocation};
+use crate::options::security::{Algorithm, AssertionOptions, Material, MaterialLocation};
+use crate::security_error::PrepareError;
 
 /// Property with the file of the private key.
 const KEY_FILE: &str = "sasl.oauthbearer.assertion.private.key.file";
@@ -123,28 +123,6 @@ impl Key {
             }
             Self::Ecdsa(key) => Ok(key.sign(&random, message)?.as_ref().to_vec()),
         }
-    }
-}
-
-kr_text::named_enum! {
-    /// Signature algorithm of an assertion.
-    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-    pub enum Algorithm {
-        /// RSA with SHA-256.
-        #[default]
-        Rs256 = "RS256",
-        /// ECDSA on P-256 with SHA-256.
-        Es256 = "ES256",
-    }
-
-    /// Returns the name in JSON web tokens.
-    pub fn name;
-}
-
-impl Algorithm {
-    /// Finds an algorithm by its name in JSON web tokens.
-    pub fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name.trim()))
     }
 }
 

@@ -11,8 +11,8 @@ pub mod scram;
 
 use std::sync::Arc;
 
-use super::failure::{PrepareError, SecurityError};
 use crate::options::security::SaslOptions;
+use crate::security_error::{PrepareError, SecurityError};
 use aws::MskIam;
 pub use exchange::{ClientMessage, Credentials};
 use kr_kafka::scram::Hash;

@@ -13,12 +13,12 @@ use serde::Deserialize;
 
 use super::assertion::Assertion;
 use super::exchange::ClientMessage;
-use crate::connection::failure::{PrepareError, SecurityError};
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
 use crate::options::Tunnel;
 use crate::options::secret::{Secret, redact};
 use crate::options::security::OauthOptions;
+use crate::security_error::{PrepareError, SecurityError};
 
 const MECHANISM: &str = "OAUTHBEARER";
 

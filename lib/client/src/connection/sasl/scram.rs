@@ -15,7 +15,7 @@ use base64::engine::general_purpose::STANDARD;
 use kr_kafka::scram::{Hash, MIN_ITERATIONS, is_same_secret};
 
 use super::exchange::{ClientMessage, Credentials};
-use crate::connection::failure::SecurityError;
+use crate::security_error::SecurityError;
 
 /// Maximum number of iterations. More would take seconds. Kafka itself allows 16,384.
 const MAX_ITERATIONS: u32 = 1_000_000;

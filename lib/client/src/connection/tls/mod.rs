@@ -25,8 +25,8 @@ use tokio_rustls::{Connect, TlsConnector};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::dial::Duplex;
-use super::failure::{PrepareError, SecurityError};
 use crate::options::security::TlsOptions;
+use crate::security_error::{PrepareError, SecurityError};
 use certificate::CertificateView;
 use verify::CertificateVerifier;
 

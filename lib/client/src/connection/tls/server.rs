@@ -19,8 +19,8 @@ use x509_parser::prelude::{AttributeTypeAndValue, FromDer, X509Certificate};
 use super::certificate::CertificateView;
 use super::verify::CertificateVerifier;
 use super::{certified_key, of_system, path, provider, store, versions};
-use crate::connection::failure::PrepareError;
 use crate::options::security::TlsOptions;
+use crate::security_error::PrepareError;
 
 /// `ssl.client.auth`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

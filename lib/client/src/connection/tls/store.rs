@@ -11,9 +11,9 @@ use rustls_pki_types::{
 
 use super::certificate::CertificateView;
 use super::{jks, pem};
-use crate::connection::failure::PrepareError;
 use crate::options::Secret;
 use crate::options::security::{Material, MaterialLocation, TlsOptions};
+use crate::security_error::PrepareError;
 
 /// Client certificate with its chain and private key.
 pub struct Identity {

@@ -16,7 +16,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::certificate::{CertificateView, is_name_of};
 use super::path;
-use crate::connection::failure::SecurityError;
+use crate::security_error::SecurityError;
 
 /// Certificate verifier.
 #[derive(Debug)]

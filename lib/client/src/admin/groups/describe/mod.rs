@@ -16,13 +16,14 @@ use kr_wire::messages::StreamsGroupDescribeRequest;
 
 use super::super::wire_text;
 use super::coordinators::PerGroup;
-use super::{TopicPartition, missing};
+use super::missing;
 use crate::Client;
 use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::{CoordinatorKind, Route};
+use crate::topic_partition::TopicPartition;
 
 pub use streams::{StreamsMemberTasks, Subtopology, TaskId, Tasks, Topology};
 

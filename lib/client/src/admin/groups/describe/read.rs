@@ -10,10 +10,11 @@ use kr_wire::messages::{
 };
 
 use super::super::super::check_code;
-use super::super::{TopicPartition, missing};
+use super::super::missing;
 use super::{GroupDescription, GroupMember, GroupType, error_subject};
+use crate::consumer_protocol;
 use crate::error::Error;
-use crate::group::protocol;
+use crate::topic_partition::TopicPartition;
 
 /// Id of a group with its description or an error.
 pub(super) type DescribedGroup = (String, Result<GroupDescription, Error>);
@@ -131,8 +132,9 @@ fn consumer_member(member: &of_consumer::Member, tells_type: bool) -> GroupMembe
 
 fn classic_member(member: &of_classic::DescribedGroupMember, protocol_type: &str) -> GroupMember {
     let is_consumer = protocol_type == "consumer";
-    let assignment = protocol::decode_assignment(&member.member_assignment).ok().filter(|_| is_consumer);
-    let topics = protocol::decode_subscription(&member.member_metadata).ok().filter(|_| is_consumer);
+    let assignment =
+        consumer_protocol::decode_assignment(&member.member_assignment).ok().filter(|_| is_consumer);
+    let topics = consumer_protocol::decode_subscription(&member.member_metadata).ok().filter(|_| is_consumer);
     GroupMember {
         id: member.member_id.as_str().to_owned(),
         instance_id: optional_text(member.group_instance_id.as_ref()),

@@ -9,10 +9,10 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 use kr_wire::messages::{TopicName, streams_group_describe_response as answer};
 
-use super::super::TopicPartition;
 use super::read::{DescribedGroup, by_id};
 use super::{GroupDescription, GroupMember, GroupType, error_subject};
 use crate::error::Error;
+use crate::topic_partition::TopicPartition;
 
 /// Number of partitions by topic.
 pub(super) type PartitionCounts = BTreeMap<String, i32>;

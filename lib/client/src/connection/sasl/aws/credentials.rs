@@ -14,9 +14,9 @@ use tokio::process::Command;
 use tokio::time::timeout;
 
 use super::profile::Profile;
-use crate::connection::failure::SecurityError;
 use crate::options::Secret;
 use crate::options::aws::AwsOptions;
+use crate::security_error::SecurityError;
 
 /// Time before their expiry from which on credentials are no longer used.
 const EXPIRY_MARGIN: SignedDuration = SignedDuration::from_mins(1);

@@ -12,8 +12,8 @@ use jiff::Timestamp;
 use tokio::sync::Mutex;
 
 use super::{Authentication, oauth};
-use crate::connection::failure::SecurityError;
 use crate::options::aws::{AwsOptions, MECHANISM};
+use crate::security_error::SecurityError;
 use credentials::Credentials;
 use profile::Profile;
 

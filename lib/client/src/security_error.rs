@@ -212,7 +212,7 @@ fn listed(names: &[String]) -> String {
 }
 
 impl SecurityError {
-    pub(super) fn aws_credentials(reason: String) -> Self {
+    pub(crate) fn aws_credentials(reason: String) -> Self {
         Self::AwsCredentials { reason }
     }
 

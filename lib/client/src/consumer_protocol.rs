@@ -9,7 +9,7 @@ use std::sync::Arc;
 use kr_wire::ids::PartitionId;
 use kr_wire::primitives::{Decoded, Reader, Writer};
 
-use crate::admin::TopicPartition;
+use crate::topic_partition::TopicPartition;
 
 /// Name of the range assignor, the same in all clients.
 pub const RANGE: &str = "range";

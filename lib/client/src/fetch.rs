@@ -1,21 +1,23 @@
-//! Single fetch from one leader.
+//! Single fetch from one leader, and its options. Consumers and the lookup of record times use it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::fetch::{FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic};
+use kr_wire::fetch::{
+    FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
+};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
-use super::ConsumerOptions;
 use crate::Client;
-use crate::admin::TopicPartition;
 use crate::cluster_view::Broker;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_partition::TopicPartition;
 
 /// API key of Fetch.
 pub(crate) const FETCH: i16 = 1;
@@ -25,6 +27,39 @@ const BY_ID: i16 = 13;
 
 /// The epoch of a fetch without a session (KIP-227).
 pub(crate) const NO_SESSION_EPOCH: i32 = -1;
+
+/// Options of a consumer, named as Kafka's.
+#[derive(Clone, Debug)]
+pub struct ConsumerOptions {
+    /// `isolation.level`.
+    pub isolation: IsolationLevel,
+    /// `client.rack`; by default, that of the client.
+    pub rack: Option<String>,
+    /// `fetch.max.wait.ms`.
+    pub max_wait: Duration,
+    /// `fetch.min.bytes`.
+    pub min_bytes: i32,
+    /// `fetch.max.bytes` per leader. Also the approximate size of the buffer above which no more records are fetched.
+    pub max_bytes: i32,
+    /// `max.partition.fetch.bytes`.
+    pub partition_max_bytes: i32,
+    /// Maximum size of a decompressed batch in bytes.
+    pub batch_max_bytes: usize,
+}
+
+impl Default for ConsumerOptions {
+    fn default() -> Self {
+        Self {
+            isolation: IsolationLevel::ReadCommitted,
+            rack: None,
+            max_wait: Duration::from_millis(500),
+            min_bytes: 1,
+            max_bytes: 2 * 1024 * 1024,
+            partition_max_bytes: 1024 * 1024,
+            batch_max_bytes: 256 * 1024 * 1024,
+        }
+    }
+}
 
 /// Range to fetch from a partition.
 #[derive(Clone, Debug)]

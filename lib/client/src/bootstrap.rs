@@ -1,0 +1,106 @@
+//! First connection of a client: finds a bootstrap server that responds, and reads the nodes of the cluster from it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kafka_protocol::messages::{DescribeClusterRequest, MetadataRequest};
+use kr_wire::messages::MetadataResponse;
+use tokio::task::JoinSet;
+
+use crate::calls::Call;
+use crate::connection::Connection;
+use crate::error::Error;
+use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
+use crate::options::security::Protocol;
+use crate::options::{Address, Options};
+use crate::security_error::SecurityError;
+
+/// Version of the first Metadata request, which is sent before the broker has reported its versions. Kafka 2.1 to 4.x
+/// support it.
+const FIRST_METADATA: i16 = 7;
+
+/// Delay between the requests to successive bootstrap brokers. Nearby brokers respond within this time, so no further
+/// connections are needed.
+const HEAD_START: Duration = Duration::from_millis(5);
+
+/// The same delay if a connection needs handshakes or a proxy. Each further attempt would be a login that is abandoned
+/// half-way, which brokers log as a failure.
+const SLOW_HEAD_START: Duration = Duration::from_millis(250);
+
+/// Connects to the bootstrap brokers and uses the first one that responds. The next one is tried as soon as one has
+/// failed or used up its head start.
+///
+/// Without SASL, ApiVersions and Metadata are sent together, so that the client is ready after one round trip.
+pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
+    // An error in the client's own stores or credentials affects all brokers.
+    options.prepare_security()?;
+    let is_quick = options.security.protocol() == Protocol::Plaintext && options.tunnel.is_direct();
+    let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
+    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), JoinSet::new());
+    let mut last = None;
+    loop {
+        if let Some(address) = untried.next() {
+            let options = options.clone();
+            attempts.spawn(async move { introduce(&address, &options).await });
+        }
+        let attempt = tokio::select! {
+            attempt = attempts.join_next() => attempt,
+            () = tokio::time::sleep(head_start), if !untried.as_slice().is_empty() => continue,
+        };
+        let Some(attempt) = attempt else { break };
+        match attempt {
+            Ok(Ok(connected)) => return Ok(connected),
+            Ok(Err(error)) => {
+                let is_more_telling = last.is_none() || matches!(error, Error::Security { .. });
+                last = if is_more_telling { Some(Box::new(error)) } else { last };
+            }
+            // A task that was cancelled or panicked says nothing about the broker.
+            Err(_) => {}
+        }
+    }
+    match last {
+        // The broker was reachable, so "cannot reach a broker" would be wrong.
+        Some(error) if matches!(*error, Error::Security { .. }) => Err(*error),
+        source => Err(Error::NoBroker { addresses: comma_separated(&options.bootstrap), source }),
+    }
+}
+
+async fn introduce(
+    address: &Address,
+    options: &Options,
+) -> Result<(Arc<Connection>, MetadataResponse), Error> {
+    let wait = options.request_timeout.min(options.timeout);
+    let connection = Connection::open(address, options).await?;
+    if options.controllers {
+        connection.handshake(wait).await?;
+        let version = connection.choose(DescribeClusterRequest::KEY, DescribeClusterRequest::NAME)?;
+        let controllers = connection.call(version, controllers_request(), wait).await?;
+        return Ok((Arc::new(connection), of_controllers(controllers)?));
+    }
+    let early = || metadata_request(Topics::Named(&[]));
+    let (versions, metadata) =
+        tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
+    versions?;
+    if let Ok(metadata) = metadata {
+        return Ok((Arc::new(connection), metadata));
+    }
+    // The assumed version was wrong. Brokers close the connection after a request with an unsupported version.
+    let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
+    let connection =
+        if connection.is_open() { connection } else { Connection::open(address, options).await? };
+    connection.handshake(wait).await?;
+    match connection.call(version, early(), wait).await {
+        Ok(metadata) => Ok((Arc::new(connection), metadata)),
+        // A listener with SASL answers ApiVersions, but closes the connection after any other request without
+        // authentication.
+        Err(Error::Disconnected { address, .. }) if !options.security.protocol().is_sasl() => {
+            Err(Error::Security { address, source: SecurityError::WantsSasl })
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Lists addresses for an error message.
+pub(crate) fn comma_separated(addresses: &[Address]) -> String {
+    addresses.iter().map(Address::to_string).collect::<Vec<_>>().join(", ")
+}
