@@ -56,7 +56,6 @@ use throttle::Throttle;
 
 pub use crate::security_error::{PrepareError, SecurityError};
 pub(crate) use opening::decode;
-pub use prepared::{PreparedSecurity, prepared};
 pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};

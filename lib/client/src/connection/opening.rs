@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::dial::{Dialled, Duplex, NotConnected, dial};
-use super::prepared::prepared;
+use super::prepared::{PreparedSecurity, prepared};
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
 use super::tls::Tls;
 use crate::calls::{Call, our_versions};
@@ -106,7 +106,7 @@ pub async fn authenticate(
     let (wait, outcome) = match (&options.node_login, &prepared.mechanism) {
         (Some(login), _) => (wait(), timeout(wait(), talk.log_in_as_node(login)).await),
         (None, Some(mechanism)) => {
-            let exchange = begin(mechanism, address, options).await.map_err(failed)?;
+            let exchange = begin(mechanism, prepared, address, options).await.map_err(failed)?;
             (wait(), timeout(wait(), talk.authenticate(mechanism, exchange)).await)
         }
         (None, None) => return Ok(None),
@@ -119,6 +119,7 @@ pub async fn authenticate(
 
 async fn begin(
     mechanism: &Mechanism,
+    prepared: &PreparedSecurity,
     address: &Address,
     options: &Options,
 ) -> Result<Authentication, SecurityError> {
@@ -130,7 +131,7 @@ async fn begin(
         Mechanism::MskIam(iam) => iam.begin(&address.host).await?,
         Mechanism::OauthBearer(source) => {
             // All connections share one token. If it is being requested, the others wait for it.
-            let mut known = options.security.token().lock().await;
+            let mut known = prepared.token.lock().await;
             let token = match known.take().filter(super::Token::is_fresh) {
                 Some(token) => token,
                 None => source.token(&options.tunnel).await?,

@@ -109,12 +109,4 @@ impl Options {
         self.bootstrap = addresses?;
         if self.bootstrap.is_empty() { Err(OptionsError::NoBroker) } else { Ok(()) }
     }
-
-    /// Loads certificate stores, keys and credentials, once for all clones of the options.
-    ///
-    /// Connecting does this as well. Calling it first distinguishes a wrong configuration from an unavailable cluster.
-    pub fn prepare_security(&self) -> Result<(), OptionsError> {
-        crate::connection::prepared(&self.security)?;
-        Ok(())
-    }
 }

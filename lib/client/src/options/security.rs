@@ -2,13 +2,13 @@
 //!
 //! [`crate::connection`] loads the certificate stores and keys, once for all connections.
 
+use std::any::Any;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use super::Secret;
 use super::aws::AwsOptions;
-use crate::connection::{PreparedSecurity, Token};
 
 pub use super::tls::{Material, MaterialLocation, TlsOptions};
 
@@ -171,6 +171,9 @@ impl Default for AssertionOptions {
     }
 }
 
+/// Cell in which connections keep the state that they compute from the settings. Only they know its type.
+pub(crate) type DerivedState = OnceLock<Box<dyn Any + Send + Sync>>;
+
 /// Security settings of connections.
 ///
 /// Derived state is recomputed after a change; unchanged clones share it.
@@ -179,8 +182,7 @@ pub struct Security {
     protocol: Protocol,
     tls: TlsOptions,
     sasl: SaslOptions,
-    prepared: Arc<OnceLock<PreparedSecurity>>,
-    token: Arc<tokio::sync::Mutex<Option<Token>>>,
+    derived: Arc<DerivedState>,
 }
 
 impl Security {
@@ -218,18 +220,12 @@ impl Security {
     }
 
     /// Returns the cell for the state that is computed from the properties.
-    pub(crate) fn prepared(&self) -> &OnceLock<PreparedSecurity> {
-        &self.prepared
-    }
-
-    /// Returns the OAUTHBEARER token shared by all connections, if there is one.
-    pub(crate) fn token(&self) -> &tokio::sync::Mutex<Option<Token>> {
-        &self.token
+    pub(crate) fn derived(&self) -> &DerivedState {
+        &self.derived
     }
 
     fn forget(&mut self) {
-        self.prepared = Arc::default();
-        self.token = Arc::default();
+        self.derived = Arc::default();
     }
 }
 
