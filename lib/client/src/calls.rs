@@ -9,7 +9,9 @@ use kafka_protocol::protocol::{Encodable, Message};
 use kr_wire::api::{self, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{self, EncodeError, RequestKind, ResponseKind, StrBytes};
-use kr_wire::primitives::Decoded;
+
+use crate::error::Error;
+use crate::options::Address;
 
 /// Body of a request, or the reason why it cannot be encoded.
 pub type EncodedBody = Result<Bytes, EncodeError>;
@@ -26,13 +28,40 @@ pub trait Call: Send + Sized {
     /// Encodes the body of the request. Fails if the version lacks a field that is set.
     fn encode_body(self, version: i16) -> EncodedBody;
 
-    /// Decodes the body of a response. Returns `None` if it belongs to another API.
-    fn read(version: i16, body: Bytes) -> Decoded<Option<Self::Response>>;
+    /// Returns the response, or `None` if it belongs to another API.
+    fn into_response(response: ResponseKind) -> Option<Self::Response>;
+
+    /// Like [`Call::into_response`], for a reference.
+    fn as_response(response: &ResponseKind) -> Option<&Self::Response>;
 
     /// Returns the error of the whole request with its message, if the response has one. [`calls`] names its fields.
-    fn error(_response: &Self::Response) -> (ErrorCode, Option<&str>) {
+    fn error(_response: &ResponseKind) -> (ErrorCode, Option<&str>) {
         (ErrorCode::NONE, None)
     }
+}
+
+/// Decodes the body of a response.
+pub(crate) fn decode<R: Call>(address: &Address, version: i16, body: Bytes) -> Result<R::Response, Error> {
+    let response = decode_any(address, R::KEY, R::NAME, version, body)?;
+    R::into_response(response).ok_or_else(|| of_another_api(address, R::NAME))
+}
+
+/// Decodes the body of a response of any API.
+pub(crate) fn decode_any(
+    address: &Address,
+    key: i16,
+    api: &'static str,
+    version: i16,
+    body: Bytes,
+) -> Result<ResponseKind, Error> {
+    let malformed = |source| Error::Malformed { address: address.clone(), api, source };
+    message::decode_response(key, version, body).map_err(malformed)
+}
+
+/// Returns the error for a response that does not match its request.
+pub(crate) fn of_another_api(address: &Address, api: &'static str) -> Error {
+    let reason = "the response belongs to another API".to_owned();
+    Error::InvalidResponse { address: address.to_string(), api, reason }
 }
 
 /// Returns the versions of an API that this client supports, as far as Kafka 4.4 has them.
@@ -96,14 +125,16 @@ macro_rules! calls {
                 encode!($codec, $kind, self, version)
             }
 
-            fn read(version: i16, body: Bytes) -> Decoded<Option<Self::Response>> {
-                Ok(match message::decode_response($key, version, body)? {
-                    ResponseKind::$kind(response) => Some(response),
-                    _ => None,
-                })
+            fn into_response(response: ResponseKind) -> Option<Self::Response> {
+                if let ResponseKind::$kind(response) = response { Some(response) } else { None }
             }
 
-            $(fn error(response: &Self::Response) -> (ErrorCode, Option<&str>) {
+            fn as_response(response: &ResponseKind) -> Option<&Self::Response> {
+                if let ResponseKind::$kind(response) = response { Some(response) } else { None }
+            }
+
+            $(fn error(response: &ResponseKind) -> (ErrorCode, Option<&str>) {
+                let Some(response) = Self::as_response(response) else { return (ErrorCode::NONE, None) };
                 let message = None$(.or(response.$message.as_ref()))?;
                 (ErrorCode(response.$code), message.map(StrBytes::as_str))
             })?

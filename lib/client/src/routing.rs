@@ -1,6 +1,9 @@
 //! Sends requests to the right node: any broker, the controller, a leader, a coordinator, or a given broker.
 //!
 //! Looks up unknown nodes, and retries according to [`crate::retry`] until the deadline of the call.
+//!
+//! The generic methods only encode the request and unwrap the response. The code between them has no type parameters
+//! and returns a [`BoxFuture`], so that it is compiled once.
 
 use std::fmt;
 use std::future::Future;
@@ -11,15 +14,15 @@ use bytes::Bytes;
 use kafka_protocol::messages::{FindCoordinatorRequest, MetadataRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
-use kr_wire::message::StrBytes;
+use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::FindCoordinatorResponse;
 use tokio::time::Instant;
 
 use crate::attempt::Attempt;
 use crate::bootstrap::comma_separated;
-use crate::calls::{Call, EncodedBody};
+use crate::calls::{Call, EncodedBody, decode_any, of_another_api};
 use crate::cluster_view::{Broker, Partition, Topic};
-use crate::connection::{Connection, decode};
+use crate::connection::Connection;
 use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::Address;
@@ -80,26 +83,28 @@ pub struct ResponseWithOrigin<T> {
 }
 
 /// Response that is not decoded yet.
-#[derive(Debug)]
-struct RawResponse {
-    body: Bytes,
-    version: i16,
-    address: Address,
-}
+type RawResponse = ResponseWithOrigin<Bytes>;
 
-/// Request with an erased type. The code between the caller and the connection is therefore compiled only once, not for
-/// each of the 60 APIs and each use.
+/// Decoded response of any API.
+type AnyResponse = ResponseWithOrigin<ResponseKind>;
+
+/// Converts the error codes of the items in a response to an error.
+type ResponseCheck<'a> = &'a (dyn Fn(&ResponseKind) -> Result<(), Error> + Sync);
+
+/// Request of any API.
 #[derive(Clone, Copy)]
 struct AnyRequest<'a> {
     key: i16,
     name: &'static str,
     /// Encodes the request for a version.
     build: &'a (dyn Fn(i16) -> EncodedBody + Sync),
+    /// Returns the error of the whole request.
+    error: fn(&ResponseKind) -> (ErrorCode, Option<&str>),
 }
 
 impl<'a> AnyRequest<'a> {
     fn of<R: Call>(build: &'a (dyn Fn(i16) -> EncodedBody + Sync)) -> Self {
-        Self { key: R::KEY, name: R::NAME, build }
+        Self { key: R::KEY, name: R::NAME, build, error: R::error }
     }
 }
 
@@ -196,9 +201,12 @@ impl Client {
         route: Route<'_>,
         what: &str,
         build: impl Fn(i16) -> R + Sync,
-        check: impl Fn(&R::Response) -> Result<(), Error>,
+        check: impl Fn(&R::Response) -> Result<(), Error> + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        self.request_on(ConnectionUse::Control, route, what, build, check).await
+        let build = |version| build(version).encode_body(version);
+        let check = |response: &ResponseKind| R::as_response(response).map_or(Ok(()), &check);
+        let request = AnyRequest::of::<R>(&build);
+        typed::<R>(self.send_with_retries(route, ConnectionUse::Control, what, request, Some(&check)).await)
     }
 
     /// Like [`Client::request`], for a response that needs no further checks.
@@ -208,33 +216,23 @@ impl Client {
         what: &str,
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        self.request(route, what, build, |_| Ok(())).await
+        let build = |version| build(version).encode_body(version);
+        let request = AnyRequest::of::<R>(&build);
+        typed::<R>(self.send_with_retries(route, ConnectionUse::Control, what, request, None).await)
     }
 
-    /// Like [`Client::request`], but on a connection for another purpose. [`ConnectionUse::Forwarded`] is for requests that only
-    /// the controller answers, so that other requests do not wait behind them.
-    pub(crate) async fn request_on<R: Call>(
+    /// Like [`Client::ask`], for a request that only the controller answers. It uses a separate connection, so that
+    /// other requests do not wait behind it.
+    pub(crate) async fn ask_forwarded<R: Call>(
         &self,
-        purpose: ConnectionUse,
-        route: Route<'_>,
         what: &str,
         build: impl Fn(i16) -> R + Sync,
-        check: impl Fn(&R::Response) -> Result<(), Error>,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        let mut tries = RetryLoop::new(self, what);
-        loop {
-            let wait = tries.wait();
-            let answered = match self.once(route, purpose, wait, &build).await {
-                Ok(answer) => check_error::<R>(what, &answer.response)
-                    .and_then(|()| check(&answer.response))
-                    .map(|()| answer),
-                Err(error) => Err(error),
-            };
-            match answered {
-                Ok(answer) => return Ok(answer),
-                Err(error) => tries.again(error, route).await?,
-            }
-        }
+        let build = |version| build(version).encode_body(version);
+        let request = AnyRequest::of::<R>(&build);
+        typed::<R>(
+            self.send_with_retries(Route::Controller, ConnectionUse::Forwarded, what, request, None).await,
+        )
     }
 
     /// Sends a request without retries.
@@ -246,20 +244,44 @@ impl Client {
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
         let build = |version| build(version).encode_body(version);
-        let answer = self.ask_route(route, purpose, wait, AnyRequest::of::<R>(&build)).await?;
-        self.read::<R>(answer)
+        typed::<R>(self.send_once(route, purpose, wait, AnyRequest::of::<R>(&build)).await)
     }
 
-    fn ask_route<'a>(
+    fn send_with_retries<'a>(
+        &'a self,
+        route: Route<'a>,
+        purpose: ConnectionUse,
+        what: &'a str,
+        request: AnyRequest<'a>,
+        check: Option<ResponseCheck<'a>>,
+    ) -> BoxFuture<'a, Result<AnyResponse, Error>> {
+        let accept = move |answer: AnyResponse| {
+            let (code, message) = (request.error)(&answer.response);
+            code.ok().map_err(|code| Error::broker(what, code, message))?;
+            check.map_or(Ok(()), |check| check(&answer.response)).map(|()| answer)
+        };
+        Box::pin(async move {
+            let mut tries = RetryLoop::new(self, what);
+            loop {
+                match self.send_once(route, purpose, tries.wait(), request).await.and_then(accept) {
+                    Ok(answer) => return Ok(answer),
+                    Err(error) => tries.again(error, route).await?,
+                }
+            }
+        })
+    }
+
+    fn send_once<'a>(
         &'a self,
         route: Route<'a>,
         purpose: ConnectionUse,
         wait: Duration,
-        question: AnyRequest<'a>,
-    ) -> BoxFuture<'a, Result<RawResponse, Error>> {
+        request: AnyRequest<'a>,
+    ) -> BoxFuture<'a, Result<AnyResponse, Error>> {
         Box::pin(async move {
             let connection = self.reach(route, purpose).await?;
-            self.while_listed(connection.address(), self.ask_on(&connection, wait, question)).await
+            let answer = self.ask_on(&connection, wait, request);
+            self.read(request, self.while_listed(connection.address(), answer).await?)
         })
     }
 
@@ -267,13 +289,13 @@ impl Client {
         &self,
         connection: &Connection,
         wait: Duration,
-        question: AnyRequest<'_>,
+        request: AnyRequest<'_>,
     ) -> Result<RawResponse, Error> {
-        let version = connection.choose(question.key, question.name)?;
-        let answered = connection.ask(question.key, version, (question.build)(version), wait).await;
+        let version = connection.choose(request.key, request.name)?;
+        let answered = connection.ask(request.key, version, (request.build)(version), wait).await;
         let address = connection.address().clone();
         match answered {
-            Ok(body) => Ok(RawResponse { body, version, address }),
+            Ok(response) => Ok(RawResponse { response, version, address }),
             Err(error) => {
                 self.inner.pool.note_failure(&address);
                 Err(error)
@@ -281,9 +303,9 @@ impl Client {
         }
     }
 
-    fn read<R: Call>(&self, answer: RawResponse) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        let RawResponse { body, version, address } = answer;
-        match decode::<R>(&address, version, body) {
+    fn read(&self, request: AnyRequest<'_>, answer: RawResponse) -> Result<AnyResponse, Error> {
+        let RawResponse { response, version, address } = answer;
+        match decode_any(&address, request.key, request.name, version, response) {
             Ok(response) => Ok(ResponseWithOrigin { response, version, address }),
             Err(error) => {
                 self.inner.pool.note_failure(&address);
@@ -339,22 +361,21 @@ impl Client {
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
         let build = |version| build(version).encode_body(version);
-        let answer = self.ask_any_broker(last, wait, AnyRequest::of::<R>(&build)).await?;
-        self.read::<R>(answer)
+        typed::<R>(self.ask_any_broker(last, wait, AnyRequest::of::<R>(&build)).await)
     }
 
     fn ask_any_broker<'a>(
         &'a self,
         last: Option<&'a Address>,
         wait: Duration,
-        question: AnyRequest<'a>,
-    ) -> BoxFuture<'a, Result<RawResponse, Error>> {
+        request: AnyRequest<'a>,
+    ) -> BoxFuture<'a, Result<AnyResponse, Error>> {
         let ask = move |address: Address| async move {
             let connection =
                 self.inner.pool.connection(&address, ConnectionUse::Control, self.options()).await?;
-            Ok(self.ask_on(&connection, wait, question).await)
+            Ok(self.ask_on(&connection, wait, request).await)
         };
-        Box::pin(async move { self.any(ConnectionUse::Control, last, ask).await? })
+        Box::pin(async move { self.read(request, self.any(ConnectionUse::Control, last, ask).await??) })
     }
 
     /// Returns the result for the first reachable broker. If a broker does not respond for a moment, the next one is
@@ -487,10 +508,13 @@ impl Client {
     }
 }
 
-/// Converts the error code of the whole request to an error.
-fn check_error<R: Call>(what: &str, response: &R::Response) -> Result<(), Error> {
-    let (code, message) = R::error(response);
-    code.ok().map_err(|code| Error::broker(what, code, message))
+/// Converts a response to the type that belongs to its request.
+fn typed<R: Call>(answered: Result<AnyResponse, Error>) -> Result<ResponseWithOrigin<R::Response>, Error> {
+    let AnyResponse { response, version, address } = answered?;
+    match R::into_response(response) {
+        Some(response) => Ok(ResponseWithOrigin { response, version, address }),
+        None => Err(of_another_api(&address, R::NAME)),
+    }
 }
 
 fn coordinator(response: &FindCoordinatorResponse, version: i16, what: &str) -> Result<Broker, Error> {

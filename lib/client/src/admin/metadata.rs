@@ -7,7 +7,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::MetadataResponse;
 
 use crate::Client;
-use crate::calls::Call;
+use crate::calls::{Call, decode};
 use crate::error::Error;
 use crate::metadata_request::{Topics, metadata_request};
 use crate::options::Address;
@@ -41,16 +41,7 @@ impl MetadataBytes {
     /// Decodes the response. This takes 10 to 25 ms for 100,000 partitions.
     pub fn decode(self) -> Result<MetadataResponse, Error> {
         let Self { body, version, address } = self;
-        let read = MetadataRequest::read(version, body).map_err(|source| Error::Malformed {
-            address: address.clone(),
-            api: MetadataRequest::NAME,
-            source,
-        })?;
-        let response = read.ok_or_else(|| Error::InvalidResponse {
-            address: address.to_string(),
-            api: MetadataRequest::NAME,
-            reason: "the response belongs to another API".to_owned(),
-        })?;
+        let response = decode::<MetadataRequest>(&address, version, body)?;
         ErrorCode(response.error_code)
             .ok()
             .map_err(|code| Error::broker("read the cluster's metadata", code, None))?;

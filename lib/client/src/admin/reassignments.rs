@@ -105,8 +105,7 @@ impl Client {
                 .with_timeout_ms(timeout_ms)
                 .with_topics(topics.clone())
         };
-        let answer =
-            self.request_on(ConnectionUse::Forwarded, Route::Controller, what, build, |_| Ok(())).await;
+        let answer = self.ask_forwarded(what, build).await;
         self.note_denials("reassignments", [&answer]);
         Ok(ongoing_reassignments(answer?.response))
     }

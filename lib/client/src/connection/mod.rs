@@ -44,7 +44,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::BoxFuture;
-use crate::calls::{Call, EncodedBody, our_versions};
+use crate::calls::{Call, EncodedBody, decode, our_versions};
 use crate::error::Error;
 use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
@@ -55,7 +55,6 @@ use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versi
 use throttle::Throttle;
 
 pub use crate::security_error::{PrepareError, SecurityError};
-pub(crate) use opening::decode;
 pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};

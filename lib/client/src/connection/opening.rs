@@ -23,7 +23,7 @@ use super::dial::{Dialled, Duplex, NotConnected, dial};
 use super::prepared::{PreparedSecurity, prepared};
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
 use super::tls::Tls;
-use crate::calls::{Call, our_versions};
+use crate::calls::{Call, decode, our_versions};
 use crate::error::Error;
 use crate::options::{Address, NodeLogin, Options};
 use crate::security_error::SecurityError;
@@ -361,17 +361,6 @@ pub fn versions_request(version: i16) -> ApiVersionsRequest {
 pub fn decode_versions(address: &Address, version: i16, body: Bytes) -> Result<ApiVersionsResponse, Error> {
     let refused = body.get(..2) == Some(&ErrorCode::UNSUPPORTED_VERSION.0.to_be_bytes());
     decode::<ApiVersionsRequest>(address, if refused { 0 } else { version }, body)
-}
-
-/// Decodes the body of a response.
-pub fn decode<R: Call>(address: &Address, version: i16, body: Bytes) -> Result<R::Response, Error> {
-    let malformed = |source| Error::Malformed { address: address.clone(), api: R::NAME, source };
-    let response = R::read(version, body).map_err(malformed)?;
-    response.ok_or_else(|| Error::InvalidResponse {
-        address: address.to_string(),
-        api: R::NAME,
-        reason: "the response belongs to another API".to_owned(),
-    })
 }
 
 #[cfg(test)]
