@@ -8,6 +8,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
 };
+use kr_wire::header::RequestHeader;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
@@ -124,7 +125,8 @@ pub(crate) async fn fetch(
     };
     let wait = client.options().request_timeout + options.max_wait;
     let address = connection.address().clone();
-    let answer = connection.exchange(FETCH, version, wait, |header| request.encode(header));
+    let encode = |header: &RequestHeader| request.encode(header);
+    let answer = connection.exchange(FETCH, version, wait, &encode);
     let body = match client.while_listed(&address, answer).await {
         Ok(body) => body,
         Err(error) => {

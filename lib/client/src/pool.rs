@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
+use crate::BoxFuture;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::options::{Address, Options};
@@ -43,25 +44,27 @@ pub struct Pool {
 
 impl Pool {
     /// Returns a connection whose node has reported its API versions.
-    pub async fn connection(
-        &self,
-        address: &Address,
+    pub fn connection<'a>(
+        &'a self,
+        address: &'a Address,
         purpose: ConnectionUse,
-        options: &Options,
-    ) -> Result<Arc<Connection>, Error> {
-        let slot = self.slot(address, purpose);
-        let made = slot.get_or_try_init(|| async {
-            let connection = Connection::open(address, options).await?;
-            connection.handshake(options.request_timeout).await?;
-            Ok(Arc::new(connection))
-        });
-        match made.await {
-            Ok(connection) => Ok(Arc::clone(connection)),
-            Err(error) => {
-                self.note_failure(address);
-                Err(error)
+        options: &'a Options,
+    ) -> BoxFuture<'a, Result<Arc<Connection>, Error>> {
+        Box::pin(async move {
+            let slot = self.slot(address, purpose);
+            let made = slot.get_or_try_init(|| async {
+                let connection = Connection::open(address, options).await?;
+                connection.handshake(options.request_timeout).await?;
+                Ok(Arc::new(connection))
+            });
+            match made.await {
+                Ok(connection) => Ok(Arc::clone(connection)),
+                Err(error) => {
+                    self.note_failure(address);
+                    Err(error)
+                }
             }
-        }
+        })
     }
 
     /// Adds a connection that was opened elsewhere.

@@ -315,42 +315,47 @@ impl Client {
     }
 
     /// Returns a connection to the node that must answer.
-    pub(crate) async fn reach(
-        &self,
-        route: Route<'_>,
+    pub(crate) fn reach<'a>(
+        &'a self,
+        route: Route<'a>,
         purpose: ConnectionUse,
-    ) -> Result<Arc<Connection>, Error> {
-        let id = match route {
-            Route::Any => return self.reach_any(purpose).await,
-            Route::At(address) => return self.inner.pool.connection(address, purpose, self.options()).await,
-            Route::Broker(id) => id,
-            Route::Controller => {
-                let controller = self.view().controller;
-                match controller {
-                    Some(id) => id,
-                    None => return self.reach_any(purpose).await,
+    ) -> BoxFuture<'a, Result<Arc<Connection>, Error>> {
+        Box::pin(async move {
+            let id = match route {
+                Route::Any => return self.reach_any(purpose).await,
+                Route::At(address) => {
+                    return self.inner.pool.connection(address, purpose, self.options()).await;
                 }
-            }
-            Route::Leader(topic, partition) => self.leader_of(topic, partition).await?,
-            Route::Coordinator(group) => self.coordinator_of(group).await?,
-            Route::Transaction(id) => self.find_coordinator(CoordinatorKind::Transaction, id).await?,
-        };
-        let Some(broker) = self.view().broker(id).cloned() else {
-            // A controller or leader has just stopped, and the metadata does not contain its address until another one
-            // is elected.
-            let what = format!("reach broker {id}");
-            return Err(Error::broker(what, ErrorCode::BROKER_NOT_AVAILABLE, None));
-        };
-        let connection = self.inner.pool.connection(&broker.address, purpose, self.options());
-        self.while_listed(&broker.address, connection).await
+                Route::Broker(id) => id,
+                Route::Controller => {
+                    let controller = self.view().controller;
+                    match controller {
+                        Some(id) => id,
+                        None => return self.reach_any(purpose).await,
+                    }
+                }
+                Route::Leader(topic, partition) => self.leader_of(topic, partition).await?,
+                Route::Coordinator(group) => self.coordinator_of(group).await?,
+                Route::Transaction(id) => self.find_coordinator(CoordinatorKind::Transaction, id).await?,
+            };
+            let Some(broker) = self.view().broker(id).cloned() else {
+                // A controller or leader has just stopped, and the metadata does not contain its address until another one
+                // is elected.
+                let what = format!("reach broker {id}");
+                return Err(Error::broker(what, ErrorCode::BROKER_NOT_AVAILABLE, None));
+            };
+            let connection = self.inner.pool.connection(&broker.address, purpose, self.options());
+            self.while_listed(&broker.address, connection).await
+        })
     }
 
-    async fn reach_any(&self, purpose: ConnectionUse) -> Result<Arc<Connection>, Error> {
-        let reach = |address: Address| async move {
-            self.inner.pool.connection(&address, purpose, self.options()).await
-        };
-        // Boxed, because this future is part of every call.
-        Box::pin(self.any(purpose, None, reach)).await
+    fn reach_any(&self, purpose: ConnectionUse) -> BoxFuture<'_, Result<Arc<Connection>, Error>> {
+        Box::pin(async move {
+            let reach = |address: Address| async move {
+                self.inner.pool.connection(&address, purpose, self.options()).await
+            };
+            self.any(purpose, None, reach).await
+        })
     }
 
     /// Sends a request that any broker can answer. The broker at `last` is asked only after the other healthy ones.
@@ -425,26 +430,32 @@ impl Client {
     }
 
     /// Returns the coordinator of a group or a transactional id. Looks it up if it is unknown.
-    async fn find_coordinator(&self, kind: CoordinatorKind, name: &str) -> Result<NodeId, Error> {
-        let key = (kind, name.to_owned());
-        if let Some(id) = self.inner.coordinators().get(&key) {
-            return Ok(*id);
-        }
-        let what = format!("find the coordinator of {kind} \"{name}\"");
-        let name = StrBytes::from_string(name.to_owned());
-        let build = |version| {
-            let request = FindCoordinatorRequest::default().with_key_type(kind as i8);
-            match version {
-                0..4 => request.with_key(name.clone()),
-                _ => request.with_coordinator_keys(vec![name.clone()]),
+    fn find_coordinator<'a>(
+        &'a self,
+        kind: CoordinatorKind,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<NodeId, Error>> {
+        Box::pin(async move {
+            let key = (kind, name.to_owned());
+            if let Some(id) = self.inner.coordinators().get(&key) {
+                return Ok(*id);
             }
-        };
-        let answer = self.ask_any(None, self.options().request_timeout, build).await?;
-        let broker = coordinator(&answer.response, answer.version, &what)?;
-        let id = broker.id;
-        self.view().learn_broker(broker);
-        self.inner.coordinators().insert(key, id);
-        Ok(id)
+            let what = format!("find the coordinator of {kind} \"{name}\"");
+            let name = StrBytes::from_string(name.to_owned());
+            let build = |version| {
+                let request = FindCoordinatorRequest::default().with_key_type(kind as i8);
+                match version {
+                    0..4 => request.with_key(name.clone()),
+                    _ => request.with_coordinator_keys(vec![name.clone()]),
+                }
+            };
+            let answer = self.ask_any(None, self.options().request_timeout, build).await?;
+            let broker = coordinator(&answer.response, answer.version, &what)?;
+            let id = broker.id;
+            self.view().learn_broker(broker);
+            self.inner.coordinators().insert(key, id);
+            Ok(id)
+        })
     }
 
     /// Removes the coordinator of a group or a transactional id from the cache.
@@ -472,29 +483,31 @@ impl Client {
         self.refresh_from(topics, wait, last.as_ref()).await
     }
 
-    async fn refresh_from(
-        &self,
-        topics: Topics<'_>,
+    fn refresh_from<'a>(
+        &'a self,
+        topics: Topics<'a>,
         wait: Duration,
-        last: Option<&Address>,
-    ) -> Result<Vec<(String, ErrorCode)>, Error> {
-        if self.options().controllers {
-            if !matches!(topics, Topics::Named([])) {
-                let address = self.reach_any(ConnectionUse::Control).await?.address().clone();
-                let ours = "controllers do not report topics".to_owned();
-                return Err(Error::Unsupported { address, api: MetadataRequest::NAME, ours });
+        last: Option<&'a Address>,
+    ) -> BoxFuture<'a, Result<Vec<(String, ErrorCode)>, Error>> {
+        Box::pin(async move {
+            if self.options().controllers {
+                if !matches!(topics, Topics::Named([])) {
+                    let address = self.reach_any(ConnectionUse::Control).await?.address().clone();
+                    let ours = "controllers do not report topics".to_owned();
+                    return Err(Error::Unsupported { address, api: MetadataRequest::NAME, ours });
+                }
+                let answer = self.ask_any(last, wait, |_| controllers_request()).await?;
+                self.view().update(&of_controllers(answer.response)?, false);
+                return Ok(Vec::new());
             }
-            let answer = self.ask_any(last, wait, |_| controllers_request()).await?;
-            self.view().update(&of_controllers(answer.response)?, false);
-            return Ok(Vec::new());
-        }
-        let answer = self.ask_any(last, wait, |_| metadata_request(topics)).await?;
-        ErrorCode(answer.response.error_code)
-            .ok()
-            .map_err(|code| Error::broker("read the cluster's metadata", code, None))?;
-        let mut view = self.view();
-        view.told_by = Some(answer.address);
-        Ok(view.update(&answer.response, matches!(topics, Topics::All)))
+            let answer = self.ask_any(last, wait, |_| metadata_request(topics)).await?;
+            ErrorCode(answer.response.error_code)
+                .ok()
+                .map_err(|code| Error::broker("read the cluster's metadata", code, None))?;
+            let mut view = self.view();
+            view.told_by = Some(answer.address);
+            Ok(view.update(&answer.response, matches!(topics, Topics::All)))
+        })
     }
 
     /// Requests the metadata of one topic, without retries.

@@ -120,7 +120,7 @@ impl Client {
         }
         let request = fetch_request(wanted, version);
         let wait = self.options().request_timeout + wanted.max_wait;
-        let body = connection.exchange(FETCH, version, wait, |header| request.encode(header)).await?;
+        let body = connection.exchange(FETCH, version, wait, &|header| request.encode(header)).await?;
         let malformed = |source| Error::Malformed { address: controller.clone(), api: "Fetch", source };
         let response = FetchResponse::decode(version, &body).map_err(malformed)?;
         let what = format!("read the metadata log of {controller}");

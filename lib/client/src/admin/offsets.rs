@@ -11,7 +11,6 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 
 use super::{by_partition, topics_of};
-use crate::Client;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
 use crate::metadata_request::Topics;
@@ -19,6 +18,7 @@ use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision};
 use crate::routing::{RetryLoop, Route};
 use crate::topic_partition::TopicPartition;
+use crate::{BoxFuture, Client};
 
 /// Position to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,18 +143,20 @@ impl Client {
         self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await
     }
 
-    async fn find_offsets(
-        &self,
-        partitions: &[(TopicPartition, OffsetSpec)],
+    fn find_offsets<'a>(
+        &'a self,
+        partitions: &'a [(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
         limit: RetryLimit,
-    ) -> FoundOffsets {
-        let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
-        let tries = RetryLoop::new(self, "look up offsets");
-        self.learn_topics(partitions.keys()).await;
-        let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
-        let ask = |partitions, wait| self.ask_leaders(partitions, isolation, wait);
-        self.ask_until_done(tries, partitions, error_subject, is_retriable, ask).await
+    ) -> BoxFuture<'a, FoundOffsets> {
+        Box::pin(async move {
+            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
+            let tries = RetryLoop::new(self, "look up offsets");
+            self.learn_topics(partitions.keys()).await;
+            let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
+            let ask = |partitions, wait| self.ask_leaders(partitions, isolation, wait);
+            self.ask_until_done(tries, partitions, error_subject, is_retriable, ask).await
+        })
     }
 
     /// Requests the metadata of unknown topics. `partitions` must be in ascending order.

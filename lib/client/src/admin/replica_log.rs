@@ -84,7 +84,7 @@ impl Client {
         let what = format!("read the logs of broker {broker}");
         let mut tries = 0..THROTTLED_TRIES;
         let response = loop {
-            let body = connection.exchange(FETCH, version, wait, |header| request.encode(header)).await?;
+            let body = connection.exchange(FETCH, version, wait, &|header| request.encode(header)).await?;
             let malformed =
                 |source| Error::Malformed { address: connection.address().clone(), api: "Fetch", source };
             let response = FetchResponse::decode(version, &body).map_err(malformed)?;

@@ -18,7 +18,6 @@ use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
 
 use super::{Listing, check_code, wire_text};
-use crate::Client;
 use crate::attempt::Attempt;
 use crate::cluster_view::Topic;
 use crate::error::Error;
@@ -26,6 +25,7 @@ use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{RetryLoop, Route};
+use crate::{BoxFuture, Client};
 
 /// Maximum number of metadata records that a controller writes for one request.
 const RECORDS_PER_REQUEST: usize = 10_000;
@@ -123,35 +123,41 @@ impl Client {
     /// Returns the current state of topics.
     ///
     /// An unknown topic is requested a few more times, because brokers learn about new topics with a delay.
-    pub async fn describe_topics(&self, names: &[&str]) -> Result<TopicResult<Topic>, Error> {
-        let mut tries = RetryLoop::new(self, "describe topics");
-        let mut attempt = 0;
-        loop {
-            let failed = match self.refresh(Topics::Named(names), tries.wait()).await {
-                Ok(failed) => failed.into_iter().collect::<BTreeMap<String, ErrorCode>>(),
-                Err(error) => {
-                    tries.again(error, Route::Any).await?;
-                    continue;
-                }
-            };
-            let described = |name: &&str| {
-                let known = self.view().topic(name).cloned();
-                let code = failed.get(*name).copied().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-                let result = known.ok_or_else(|| Error::broker(Attempt::on_topic("find", name), code, None));
-                ((*name).to_owned(), result)
-            };
-            let results: TopicResult<Topic> = names.iter().map(described).collect();
-            let may_appear = |(_, result): &(String, Result<Topic, Error>)| {
-                let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-                matches!(result, Err(error) if error.code() == Some(unknown)
+    pub fn describe_topics<'a>(
+        &'a self,
+        names: &'a [&'a str],
+    ) -> BoxFuture<'a, Result<TopicResult<Topic>, Error>> {
+        Box::pin(async move {
+            let mut tries = RetryLoop::new(self, "describe topics");
+            let mut attempt = 0;
+            loop {
+                let failed = match self.refresh(Topics::Named(names), tries.wait()).await {
+                    Ok(failed) => failed.into_iter().collect::<BTreeMap<String, ErrorCode>>(),
+                    Err(error) => {
+                        tries.again(error, Route::Any).await?;
+                        continue;
+                    }
+                };
+                let described = |name: &&str| {
+                    let known = self.view().topic(name).cloned();
+                    let code = failed.get(*name).copied().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+                    let result =
+                        known.ok_or_else(|| Error::broker(Attempt::on_topic("find", name), code, None));
+                    ((*name).to_owned(), result)
+                };
+                let results: TopicResult<Topic> = names.iter().map(described).collect();
+                let may_appear = |(_, result): &(String, Result<Topic, Error>)| {
+                    let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+                    matches!(result, Err(error) if error.code() == Some(unknown)
                     && retry::after_code(unknown, attempt) != RetryDecision::GiveUp)
-            };
-            if !results.iter().any(may_appear) {
-                return Ok(results);
+                };
+                if !results.iter().any(may_appear) {
+                    return Ok(results);
+                }
+                tokio::time::sleep(retry::pause(self.options(), attempt, rand::random())).await;
+                attempt += 1;
             }
-            tokio::time::sleep(retry::pause(self.options(), attempt, rand::random())).await;
-            attempt += 1;
-        }
+        })
     }
 
     /// Creates topics, or only checks the request if `validate_only` is true.

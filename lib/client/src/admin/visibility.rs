@@ -214,41 +214,44 @@ impl Client {
         Ok(denied.map(|state| state.transactional_id.0.as_str().to_owned()).collect())
     }
 
-    async fn find_gap(&self, kind: ResourceType) -> Result<Option<Gap>, Error> {
-        // Groups need no ACLs, only the answer whether they can be read. The cluster has the fewest.
-        let wanted = if kind == ResourceType::Group { ResourceType::Cluster } else { kind };
-        let filter = AclFilter { resource_type: Some(wanted), ..AclFilter::default() };
-        let acls = match self.request_acls(&filter).await {
-            Ok(acls) => Some(acls),
-            Err(Error::Unsupported { .. } | Error::Broker { code: ErrorCode::SECURITY_DISABLED, .. }) => {
-                return Ok(None);
+    fn find_gap(&self, kind: ResourceType) -> BoxFuture<'_, Result<Option<Gap>, Error>> {
+        Box::pin(async move {
+            // Groups need no ACLs, only the answer whether they can be read. The cluster has the fewest.
+            let wanted = if kind == ResourceType::Group { ResourceType::Cluster } else { kind };
+            let filter = AclFilter { resource_type: Some(wanted), ..AclFilter::default() };
+            let acls = match self.request_acls(&filter).await {
+                Ok(acls) => Some(acls),
+                Err(Error::Unsupported { .. } | Error::Broker { code: ErrorCode::SECURITY_DISABLED, .. }) => {
+                    return Ok(None);
+                }
+                Err(Error::Broker { code: ErrorCode::CLUSTER_AUTHORIZATION_FAILED, .. }) => None,
+                // Some authorizers keep their rules outside of Kafka and cannot list them.
+                Err(Error::Broker { .. }) => Some(Vec::new()),
+                Err(error) => return Err(error),
+            };
+            if kind == ResourceType::Group {
+                return Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
             }
-            Err(Error::Broker { code: ErrorCode::CLUSTER_AUTHORIZATION_FAILED, .. }) => None,
-            // Some authorizers keep their rules outside of Kafka and cannot list them.
-            Err(Error::Broker { .. }) => Some(Vec::new()),
-            Err(error) => return Err(error),
-        };
-        if kind == ResourceType::Group {
-            return Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
-        }
-        if kind == ResourceType::User {
-            // No request reveals this right. Only brokers and administrators have ClusterAction, so it stands in.
-            let allowed = self.cluster_operations().await;
-            let is_admin =
-                acls.is_some() && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
-            let detail = " to see those of other owners";
-            return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
-        }
-        let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
-        if kind == ResourceType::Topic {
-            let view = self.view();
-            probes.retain(|probe| view.topic(&probe.name).is_none());
-        }
-        if let Some(probe) = self.first_denied(kind, &probes).await? {
-            let all = if kind == ResourceType::Topic { Listing::Topics } else { Listing::TransactionalIds };
-            return Ok(Some(Gap::missing(&format!("Describe on all {}", all.name()), &probe.detail)));
-        }
-        Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
+            if kind == ResourceType::User {
+                // No request reveals this right. Only brokers and administrators have ClusterAction, so it stands in.
+                let allowed = self.cluster_operations().await;
+                let is_admin =
+                    acls.is_some() && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
+                let detail = " to see those of other owners";
+                return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
+            }
+            let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
+            if kind == ResourceType::Topic {
+                let view = self.view();
+                probes.retain(|probe| view.topic(&probe.name).is_none());
+            }
+            if let Some(probe) = self.first_denied(kind, &probes).await? {
+                let all =
+                    if kind == ResourceType::Topic { Listing::Topics } else { Listing::TransactionalIds };
+                return Ok(Some(Gap::missing(&format!("Describe on all {}", all.name()), &probe.detail)));
+            }
+            Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
+        })
     }
 
     /// Returns the first probe that a broker denies. The requests start small, because brokers log every denial.

@@ -10,9 +10,8 @@ use hyper::body::Bytes;
 use hyper::header::{HOST, HeaderValue};
 use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::dial::{NotConnected, dial};
+use super::dial::{Duplex, NotConnected, dial};
 use super::tls::Tls;
 use crate::BoxFuture;
 use crate::options::secret::redact;
@@ -72,19 +71,16 @@ pub fn send<'a>(
             Some(reason) => HttpError::Connect(reason),
             None => HttpError::Tls(tls.explain(&error, true)),
         })?;
-        exchange(request, stream, Some(tls), body_max_bytes).await
+        exchange(request, Box::new(stream), Some(tls), body_max_bytes).await
     })
 }
 
-async fn exchange<S>(
+async fn exchange(
     request: Request<Bytes>,
-    stream: S,
+    stream: Box<dyn Duplex>,
     tls: Option<&Tls>,
     body_max_bytes: usize,
-) -> Result<Response<Bytes>, HttpError>
-where
-    S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
-{
+) -> Result<Response<Bytes>, HttpError> {
     let explain = |error: hyper::Error| explain(&error, tls);
     let (mut sender, connection) =
         hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(explain)?;

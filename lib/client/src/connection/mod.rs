@@ -73,6 +73,9 @@ const DRIP_AFTER: Duration = Duration::from_secs(1);
 /// broker that sends single bytes would block every call until its deadline.
 const DRIP_BYTES: u64 = 50;
 
+/// Creates the frame of a request with the given header.
+pub type EncodeFrame<'a> = &'a (dyn Fn(&RequestHeader) -> Result<Frame, EncodeError> + Sync);
+
 /// Connection to a broker. Dropping it closes it.
 #[derive(Debug)]
 pub struct Connection {
@@ -160,11 +163,13 @@ enum Waiter {
 
 impl Connection {
     /// Connects and, with SASL, authenticates. Without SASL, nothing is sent yet.
-    pub async fn open(address: &Address, options: &Options) -> Result<Self, Error> {
-        let stream = opening::connect(address, options).await?.stream;
-        let mut stream = opening::secure(stream, address, options).await?;
-        let authenticated = opening::authenticate(&mut stream, address, options).await?;
-        Ok(Self::start(stream, authenticated, address, options))
+    pub fn open<'a>(address: &'a Address, options: &'a Options) -> BoxFuture<'a, Result<Self, Error>> {
+        Box::pin(async move {
+            let stream = opening::connect(address, options).await?.stream;
+            let mut stream = opening::secure(stream, address, options).await?;
+            let authenticated = opening::authenticate(&mut stream, address, options).await?;
+            Ok(Self::start(stream, authenticated, address, options))
+        })
     }
 
     /// Starts the two tasks that read from the connection and write to it.
@@ -294,7 +299,8 @@ impl Connection {
         Box::pin(async move {
             let body = request.map_err(|source| Error::Encode { api: name_of(key), version, source })?;
             self.guard.admit(&safety::operations_of(key, version, &body))?;
-            self.exchange(key, version, wait, |header| Ok(message::frame_request(header, body))).await
+            self.exchange(key, version, wait, &|header| Ok(message::frame_request(header, body.clone())))
+                .await
         })
     }
 
@@ -307,39 +313,41 @@ impl Connection {
         key: i16,
         version: i16,
         wait: Duration,
-        encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
+        encode: EncodeFrame<'_>,
     ) -> Result<Bytes, Error> {
         Ok(self.exchange_with_throttle(key, version, wait, encode).await?.body)
     }
 
     /// Like [`Connection::exchange`], but also returns the throttle time of the response.
-    pub(crate) async fn exchange_with_throttle(
-        &self,
+    pub(crate) fn exchange_with_throttle<'a>(
+        &'a self,
         key: i16,
         version: i16,
         wait: Duration,
-        encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
-    ) -> Result<Response, Error> {
-        self.admit_produce(key)?;
-        self.shared.throttle.pause(&self.deadline).await;
-        let header = self.header(key, version);
-        let frame = self.encoded(&header, encode)?;
-        let Some(tap) = &self.tap else { return self.send_and_wait(&header, frame, wait).await };
-        let began = Instant::now();
-        let sent_bytes = frame.iter().map(Bytes::len).sum();
-        let answered = self.send_and_wait(&header, frame, wait).await;
-        tap.notify(Exchange {
-            address: self.address().clone(),
-            api: key,
-            name: name_of(key),
-            version,
-            sent_bytes,
-            received_bytes: answered.as_ref().map_or(0, |response| response.body.len()),
-            took: began.elapsed(),
-            throttle: answered.as_ref().ok().and_then(|response| response.throttle),
-            failure: answered.as_ref().err().map(Error::to_string),
-        });
-        answered
+        encode: EncodeFrame<'a>,
+    ) -> BoxFuture<'a, Result<Response, Error>> {
+        Box::pin(async move {
+            self.admit_produce(key)?;
+            self.shared.throttle.pause(&self.deadline).await;
+            let header = self.header(key, version);
+            let frame = self.encoded(&header, encode)?;
+            let Some(tap) = &self.tap else { return self.send_and_wait(&header, frame, wait).await };
+            let began = Instant::now();
+            let sent_bytes = frame.iter().map(Bytes::len).sum();
+            let answered = self.send_and_wait(&header, frame, wait).await;
+            tap.notify(Exchange {
+                address: self.address().clone(),
+                api: key,
+                name: name_of(key),
+                version,
+                sent_bytes,
+                received_bytes: answered.as_ref().map_or(0, |response| response.body.len()),
+                took: began.elapsed(),
+                throttle: answered.as_ref().ok().and_then(|response| response.throttle),
+                failure: answered.as_ref().err().map(Error::to_string),
+            });
+            answered
+        })
     }
 
     async fn send_and_wait(
@@ -381,7 +389,7 @@ impl Connection {
         key: i16,
         version: i16,
         wait: Duration,
-        encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
+        encode: EncodeFrame<'_>,
     ) -> Result<(), Error> {
         self.admit_produce(key)?;
         let header = self.header(key, version);
@@ -406,11 +414,7 @@ impl Connection {
         RequestHeader { api_key: key, api_version: version, correlation_id, client_id }
     }
 
-    fn encoded(
-        &self,
-        header: &RequestHeader,
-        encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
-    ) -> Result<Frame, Error> {
+    fn encoded(&self, header: &RequestHeader, encode: EncodeFrame<'_>) -> Result<Frame, Error> {
         let (api, version) = (name_of(header.api_key), header.api_version);
         encode(header).map_err(|source| Error::Encode { api, version, source })
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kafka_protocol::messages::{InitProducerIdRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
+use kr_wire::header::RequestHeader;
 use kr_wire::ids::{NodeId, ProducerId};
 use kr_wire::produce::{
     ProducePartition, ProducePartitionResponse, ProduceRequest, ProduceResponse, ProduceTopic,
@@ -161,11 +162,12 @@ async fn send(
     // If a request waits for replicas, the broker responds at the deadline, so the client must wait a little longer.
     let wait = (wait + wait / 2).min(until.saturating_duration_since(Instant::now()));
     if acks == Acks::None {
-        connection.send_only(PRODUCE, version, wait, |header| request.encode(header)).await?;
+        connection.send_only(PRODUCE, version, wait, &|header| request.encode(header)).await?;
         return Ok(ProduceResults::default());
     }
     let address = connection.address().clone();
-    let answer = connection.exchange_with_throttle(PRODUCE, version, wait, |header| request.encode(header));
+    let encode = |header: &RequestHeader| request.encode(header);
+    let answer = connection.exchange_with_throttle(PRODUCE, version, wait, &encode);
     let answer =
         client.while_listed(&address, answer).await.inspect_err(|_| client.note_failure(&address))?;
     let response = ProduceResponse::decode(version, &answer.body).map_err(|source| Error::Malformed {

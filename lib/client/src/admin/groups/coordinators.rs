@@ -11,13 +11,13 @@ use kr_wire::messages::find_coordinator_response::Coordinator;
 use tokio::task::JoinSet;
 
 use super::super::wire_text;
-use crate::Client;
 use crate::calls::Call;
 use crate::cluster_view::Broker;
 use crate::error::Error;
 use crate::options::Address;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{CoordinatorKind, RetryLoop, Route};
+use crate::{BoxFuture, Client};
 
 /// Maximum number of groups per request, which limits the size of the response.
 const GROUPS_PER_REQUEST: usize = 500;
@@ -119,46 +119,48 @@ impl Client {
     }
 
     /// Returns the coordinators of groups, from the cache or by a lookup.
-    async fn find_coordinators(&self, groups: &BTreeSet<String>) -> PerGroup<NodeId> {
-        let mut found = PerGroup::new();
-        let mut unknown = Vec::new();
-        {
-            let known = self.inner.coordinators();
-            for group in groups {
-                match known.get(&(CoordinatorKind::Group, group.clone())) {
-                    Some(node) => drop(found.insert(group.clone(), Ok(*node))),
-                    None => unknown.push(group.clone()),
+    fn find_coordinators<'a>(&'a self, groups: &'a BTreeSet<String>) -> BoxFuture<'a, PerGroup<NodeId>> {
+        Box::pin(async move {
+            let mut found = PerGroup::new();
+            let mut unknown = Vec::new();
+            {
+                let known = self.inner.coordinators();
+                for group in groups {
+                    match known.get(&(CoordinatorKind::Group, group.clone())) {
+                        Some(node) => drop(found.insert(group.clone(), Ok(*node))),
+                        None => unknown.push(group.clone()),
+                    }
                 }
             }
-        }
-        if unknown.is_empty() {
-            return found;
-        }
-        let versions = self.node_versions(Route::Any).await;
-        let knows_many = match &versions {
-            Ok(versions) => {
-                let range = versions.range(FindCoordinatorRequest::KEY);
-                range.is_some_and(|(_, max)| max >= MANY_KEYS)
+            if unknown.is_empty() {
+                return found;
             }
-            Err(_) => false,
-        };
-        if !knows_many {
-            for group in unknown {
-                let node = self.coordinator_of(&group).await;
-                found.insert(group, node);
+            let versions = self.node_versions(Route::Any).await;
+            let knows_many = match &versions {
+                Ok(versions) => {
+                    let range = versions.range(FindCoordinatorRequest::KEY);
+                    range.is_some_and(|(_, max)| max >= MANY_KEYS)
+                }
+                Err(_) => false,
+            };
+            if !knows_many {
+                for group in unknown {
+                    let node = self.coordinator_of(&group).await;
+                    found.insert(group, node);
+                }
+                return found;
             }
-            return found;
-        }
-        for chunk in unknown.chunks(GROUPS_PER_REQUEST) {
-            match self.look_up(chunk).await {
-                Ok(nodes) => found.extend(nodes),
-                Err(error) => {
-                    let what = "find the coordinators of groups";
-                    found.extend(chunk.iter().map(|group| (group.clone(), Err(repeat(&error, what)))));
+            for chunk in unknown.chunks(GROUPS_PER_REQUEST) {
+                match self.look_up(chunk).await {
+                    Ok(nodes) => found.extend(nodes),
+                    Err(error) => {
+                        let what = "find the coordinators of groups";
+                        found.extend(chunk.iter().map(|group| (group.clone(), Err(repeat(&error, what)))));
+                    }
                 }
             }
-        }
-        found
+            found
+        })
     }
 
     async fn look_up(&self, groups: &[String]) -> Result<PerGroup<NodeId>, Error> {

@@ -13,6 +13,7 @@ use serde::Deserialize;
 
 use super::assertion::Assertion;
 use super::exchange::ClientMessage;
+use crate::BoxFuture;
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
 use crate::options::Tunnel;
@@ -146,12 +147,14 @@ impl TokenSource {
     }
 
     /// Requests a token from the source.
-    pub async fn token(&self, tunnel: &Tunnel) -> Result<Token, SecurityError> {
-        let got = self.request_token(tunnel).await;
-        got.map_err(|TokenError { kind, reason }| SecurityError::Token {
-            source_of: self.describe(),
-            reason,
-            kind,
+    pub fn token<'a>(&'a self, tunnel: &'a Tunnel) -> BoxFuture<'a, Result<Token, SecurityError>> {
+        Box::pin(async move {
+            let got = self.request_token(tunnel).await;
+            got.map_err(|TokenError { kind, reason }| SecurityError::Token {
+                source_of: self.describe(),
+                reason,
+                kind,
+            })
         })
     }
 
