@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use kafka_protocol::messages::{DescribeClusterRequest, MetadataRequest};
 use kr_wire::messages::MetadataResponse;
-use tokio::task::JoinSet;
 
 use crate::calls::Call;
 use crate::connection::Connection;
@@ -14,6 +13,7 @@ use crate::metadata_request::{Topics, controllers_request, metadata_request, of_
 use crate::options::security::Protocol;
 use crate::options::{Address, Options};
 use crate::security_error::SecurityError;
+use crate::task_set::TaskSet;
 
 /// Version of the first Metadata request, which is sent before the broker has reported its versions. Kafka 2.1 to 4.x
 /// support it.
@@ -36,7 +36,7 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     options.prepare_security()?;
     let is_quick = options.security.protocol() == Protocol::Plaintext && options.tunnel.is_direct();
     let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
-    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), JoinSet::new());
+    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), TaskSet::new());
     let mut last = None;
     loop {
         if let Some(address) = untried.next() {

@@ -43,6 +43,7 @@ mod security_error;
 pub mod share;
 mod silence;
 pub mod tap;
+mod task_set;
 mod topic_partition;
 pub mod undo;
 pub mod versions;

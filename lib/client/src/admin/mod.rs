@@ -94,12 +94,12 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::TopicName;
-use tokio::task::JoinSet;
 
 use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::options::Address;
 use crate::retry::{self, RetryDecision};
+use crate::task_set::TaskSet;
 
 /// Converts the error code of an item to a result.
 fn check_code(what: impl Into<Attempt>, code: i16, message: Option<&StrBytes>) -> Result<(), Error> {
@@ -138,7 +138,7 @@ fn by_partition<T, P>(
 }
 
 /// Waits for concurrent requests. Returns their results in the order in which they arrive.
-async fn all_results<T: 'static>(mut requests: JoinSet<T>) -> Vec<T> {
+async fn all_results<T: Send + 'static>(mut requests: TaskSet<T>) -> Vec<T> {
     let mut results = Vec::new();
     while let Some(result) = requests.join_next().await {
         results.extend(result.ok());

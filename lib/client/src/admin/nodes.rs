@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use kafka_protocol::messages::DescribeClusterRequest;
 use kr_wire::ids::{DirectoryId, NodeId};
-use tokio::task::JoinSet;
 
 use super::cluster::{ClusterNode, cluster_node};
 use super::quorum::{QuorumNode, QuorumStatus};
@@ -20,6 +19,7 @@ use crate::metadata_request::CONTROLLERS;
 use crate::options::Address;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::task_set::TaskSet;
 use crate::versions::Feature;
 
 /// Maximum time to wait for a controller, which clients often cannot reach.
@@ -130,7 +130,7 @@ impl Client {
     /// Returns the registered controllers as reported by the first voter that responds, or `None` if none can be
     /// reached.
     async fn registered_controllers(&self, voters: &[QuorumNode]) -> Option<Vec<ClusterNode>> {
-        let mut asked = JoinSet::new();
+        let mut asked = TaskSet::new();
         for (_, address) in voters.iter().flat_map(|voter| &voter.listeners) {
             let (client, address) = (self.clone(), address.clone());
             asked.spawn(async move { client.controllers_at(&address).await });

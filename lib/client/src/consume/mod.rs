@@ -19,7 +19,6 @@ use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::Client;
@@ -29,6 +28,7 @@ use crate::fetch;
 use crate::metadata_request::Topics;
 use crate::retry::{self, RetryDecision};
 use crate::routing::METADATA_MAX_AGE;
+use crate::task_set::TaskSet;
 
 use delay::{FailureOutcome, RetryDelay};
 use locating::UnlocatedPartition;
@@ -134,7 +134,7 @@ pub struct Consumer {
     positions: BTreeMap<TopicPartition, Offset>,
     /// Last known number of partitions of the topics whose growth is reported.
     watched: BTreeMap<Arc<str>, usize>,
-    flights: JoinSet<RequestResult>,
+    flights: TaskSet<RequestResult>,
     busy: BTreeSet<NodeId>,
     /// True if a request has ended since the last fetches were sent.
     may_fetch: bool,
@@ -156,7 +156,7 @@ impl Consumer {
             locating: BTreeMap::new(),
             positions: BTreeMap::new(),
             watched: BTreeMap::new(),
-            flights: JoinSet::new(),
+            flights: TaskSet::new(),
             busy: BTreeSet::new(),
             may_fetch: true,
             events: VecDeque::new(),
@@ -168,7 +168,7 @@ impl Consumer {
 
     /// Replaces the partitions to read.
     pub fn assign(&mut self, spans: Vec<OffsetRange>) {
-        self.flights = JoinSet::new();
+        self.flights = TaskSet::new();
         self.busy.clear();
         self.events.clear();
         self.ready_bytes = 0;

@@ -13,7 +13,6 @@ use std::time::{Duration, SystemTime};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::partition::{BatchRules, Identity, PartitionQueue};
@@ -29,6 +28,7 @@ use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision};
 use crate::routing::METADATA_MAX_AGE;
+use crate::task_set::TaskSet;
 
 /// Maximum number of records to take from the queue at once.
 const DEQUEUE_MAX: usize = 4096;
@@ -83,7 +83,7 @@ struct Sender {
     stale: BTreeSet<Arc<str>>,
     refresh_at: Option<Instant>,
     is_refreshing: bool,
-    flights: JoinSet<RequestResult>,
+    flights: TaskSet<RequestResult>,
     in_flight: BTreeMap<LeaderConnection, usize>,
     /// End of the last throttle time of each leader.
     throttled: BTreeMap<NodeId, Instant>,
@@ -110,7 +110,7 @@ pub(super) async fn run(
         stale: BTreeSet::new(),
         refresh_at: None,
         is_refreshing: false,
-        flights: JoinSet::new(),
+        flights: TaskSet::new(),
         in_flight: BTreeMap::new(),
         throttled: BTreeMap::new(),
         flushers: Vec::new(),

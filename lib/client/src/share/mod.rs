@@ -22,7 +22,6 @@ use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId, Uuid, uuid_text};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::ShareGroupHeartbeatResponse;
 use kr_wire::messages::share_group_heartbeat_response::Assignment;
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::Client;
@@ -32,6 +31,7 @@ use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::retry::{self, RetryDecision};
 use crate::routing::Route;
+use crate::task_set::TaskSet;
 
 use session::{RequestResult, Session};
 
@@ -145,7 +145,7 @@ pub struct ShareConsumer {
     /// True if the member has had partitions at some time.
     was_assigned: bool,
     sessions: BTreeMap<NodeId, Session>,
-    flights: JoinSet<RequestResult>,
+    flights: TaskSet<RequestResult>,
     ready: VecDeque<ShareEvent>,
     stale_at: Option<Instant>,
     /// Start of the time without records. Set only after every leader has responded.
@@ -166,7 +166,7 @@ impl ShareConsumer {
             assigned: BTreeSet::new(),
             was_assigned: false,
             sessions: BTreeMap::new(),
-            flights: JoinSet::new(),
+            flights: TaskSet::new(),
             ready: VecDeque::new(),
             stale_at: None,
             quiet_since: None,
@@ -297,7 +297,7 @@ impl ShareConsumer {
             self.assigned.clear();
             self.sessions.clear();
             self.quiet_since = None;
-            self.flights = JoinSet::new();
+            self.flights = TaskSet::new();
             self.ready.clear();
             self.heartbeat_at = now + self.client.options().retry_backoff;
             return Ok(None);

@@ -8,7 +8,6 @@ use kafka_protocol::messages::FindCoordinatorRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::find_coordinator_response::Coordinator;
-use tokio::task::JoinSet;
 
 use super::super::wire_text;
 use crate::calls::Call;
@@ -17,6 +16,7 @@ use crate::error::Error;
 use crate::options::Address;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{CoordinatorKind, RetryLoop, Route};
+use crate::task_set::TaskSet;
 use crate::{BoxFuture, Client};
 
 /// Maximum number of groups per request, which limits the size of the response.
@@ -104,7 +104,7 @@ impl Client {
                 groups.chunks(GROUPS_PER_REQUEST).map(<[String]>::to_vec).collect();
             chunks.into_iter().map(move |groups| (node, groups))
         });
-        let mut asked = JoinSet::new();
+        let mut asked = TaskSet::new();
         for (node, groups) in chunks {
             if asked.len() >= REQUESTS_AT_ONCE {
                 record_response(&mut outcomes, asked.join_next().await);
