@@ -24,7 +24,7 @@ use kr_wire::ids::{LeaderEpoch, Offset, ProducerId};
 use crate::config::LogConfig;
 use crate::dir::Dir;
 use crate::error::LogError;
-use crate::log::AbortedTransaction;
+use crate::index::AbortedTransaction;
 use crate::producer_state::LastRecord;
 use filter::{Filter, Kept};
 use offset_map::OffsetMap;

@@ -10,6 +10,7 @@ pub(crate) mod transaction;
 
 pub(crate) use building::{Building, IndexedBatch};
 pub(crate) use sealed::Sealed;
+pub use transaction::AbortedTransaction;
 
 /// Size of an entry in the offset index: relative offset (4 bytes), position (4 bytes).
 pub(crate) const OFFSET_ENTRY: usize = 8;

@@ -35,9 +35,11 @@ pub use config::{CleanupPolicy, Compression, LogConfig, TimestampType};
 pub use disk::{DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk};
 pub use epoch_cache::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, LogError, ReadError, RecordError};
+pub use index::AbortedTransaction;
 pub use log::{
-    AbortedTransaction, Appended, DeletedSegment, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log,
-    OpenLog, Origin, ProducerView, Recovered,
+    Appended, DeletedSegment, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log, OpenLog, Recovered,
 };
 pub use piece::{FileRange, Piece};
+pub use producer_state::ProducerView;
 pub use tail_cache::{Span, TailCache};
+pub use validate::Origin;

@@ -25,7 +25,7 @@ use crate::disk::{Disk, DiskFile};
 use crate::epoch_cache::EpochCache;
 use crate::error::LogError;
 use crate::lazy::Lazy;
-use crate::producer_state::ProducerState;
+use crate::producer_state::{ProducerState, ProducerView};
 use crate::segment::Segment;
 use crate::tail_cache::{Tail, TailCache};
 use cleaning::Cleaned;
@@ -70,19 +70,6 @@ pub struct Recovered {
     pub repaired: Vec<PathBuf>,
 }
 
-/// Source of a batch that a leader appends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
-    /// Producer. The batch is fully validated.
-    Client,
-    /// Coordinator on this broker.
-    Coordinator,
-    /// Transaction coordinator that writes a marker, with the `transaction.version` of the transaction.
-    Marker(i16),
-    /// Raft leader. The batch already contains its offsets and epoch.
-    Raft,
-}
-
 /// Result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
@@ -96,36 +83,6 @@ pub struct Appended {
     pub log_start: Offset,
     /// True if the batch was already in the log and was not appended again.
     pub duplicate: bool,
-}
-
-/// Entry of the transaction index.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct AbortedTransaction {
-    /// Producer id.
-    pub producer: ProducerId,
-    /// Offset of the first record in the transaction.
-    pub first_offset: Offset,
-    /// Offset of the abort marker.
-    pub last_offset: Offset,
-    /// Last stable offset at the time when the marker was appended.
-    pub last_stable_offset: Offset,
-}
-
-/// State of a producer (DescribeProducers).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ProducerView {
-    /// Producer id.
-    pub producer: ProducerId,
-    /// Latest epoch.
-    pub epoch: i16,
-    /// Sequence number of the last record, or -1 if there is none.
-    pub last_sequence: i32,
-    /// Timestamp of the last batch, or -1 if there is none.
-    pub last_timestamp_ms: i64,
-    /// Coordinator epoch of the last marker, or -1 if there is none.
-    pub coordinator_epoch: i32,
-    /// First offset of the open transaction, if any.
-    pub transaction_start: Option<Offset>,
 }
 
 /// Record found by its timestamp.

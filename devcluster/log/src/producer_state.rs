@@ -12,8 +12,9 @@ use kr_wire::ids::{Offset, ProducerId};
 use kr_wire::producer_snapshot::{LastBatch, ProducerEntry};
 
 use crate::error::AppendError;
+use crate::index::AbortedTransaction;
 use crate::lazy::Empty;
-use crate::log::{AbortedTransaction, Origin, ProducerView};
+use crate::validate::Origin;
 
 /// Number of batches per producer among which duplicates are detected. Clients have at most this many in flight.
 const KEPT_BATCHES: usize = 5;
@@ -21,6 +22,23 @@ const KEPT_BATCHES: usize = 5;
 const EPOCH_BUMP_VERSION: i16 = 2;
 /// Value for a missing sequence number, epoch or timestamp.
 const NONE: i32 = -1;
+
+/// State of a producer (DescribeProducers).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ProducerView {
+    /// Producer id.
+    pub producer: ProducerId,
+    /// Latest epoch.
+    pub epoch: i16,
+    /// Sequence number of the last record, or -1 if there is none.
+    pub last_sequence: i32,
+    /// Timestamp of the last batch, or -1 if there is none.
+    pub last_timestamp_ms: i64,
+    /// Coordinator epoch of the last marker, or -1 if there is none.
+    pub coordinator_epoch: i32,
+    /// First offset of the open transaction, if any.
+    pub transaction_start: Option<Offset>,
+}
 
 /// State of all producers of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

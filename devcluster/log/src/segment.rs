@@ -16,10 +16,9 @@ use crate::config::LogConfig;
 use crate::dir::Dir;
 use crate::disk::DiskFile;
 use crate::error::{IoContext, LogError};
-use crate::index::{Building, IndexedBatch, Sealed, transaction};
+use crate::index::{AbortedTransaction, Building, IndexedBatch, Sealed, transaction};
 use crate::layout::FileKind;
 use crate::lazy::Lazy;
-use crate::log::AbortedTransaction;
 
 /// Consecutive batches that start at a base offset.
 #[derive(Debug)]

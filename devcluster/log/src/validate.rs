@@ -11,10 +11,22 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::config::LogConfig;
 use crate::error::{AppendError, RecordError};
-use crate::log::Origin;
 
 /// Maximum number of invalid records that are reported per batch.
 const MAX_RECORD_ERRORS: usize = 100;
+
+/// Source of a batch that a leader appends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// Producer. The batch is fully validated.
+    Client,
+    /// Coordinator on this broker.
+    Coordinator,
+    /// Transaction coordinator that writes a marker, with the `transaction.version` of the transaction.
+    Marker(i16),
+    /// Raft leader. The batch already contains its offsets and epoch.
+    Raft,
+}
 
 /// Valid batch that has no offsets yet.
 #[derive(Debug)]

@@ -13,7 +13,7 @@ use kr_wire::ids::{Offset, ProducerId};
 
 use super::offset_map::OffsetMap;
 use super::transactions::{Marker, Transactions};
-use crate::log::AbortedTransaction;
+use crate::index::AbortedTransaction;
 use crate::mutants::{self, Mutant};
 use crate::producer_state::{LastRecord, ProducerEffect};
 

@@ -11,9 +11,8 @@ use kr_wire::ids::Offset;
 use crate::dir::Dir;
 use crate::disk::DiskFile;
 use crate::error::{IoContext, LogError};
-use crate::index::{Building, IndexedBatch, transaction};
+use crate::index::{AbortedTransaction, Building, IndexedBatch, transaction};
 use crate::layout::{FileKind, Leftover};
-use crate::log::AbortedTransaction;
 use crate::mutants::{self, Mutant};
 
 /// Number of bytes after which the file is synced. Many small syncs delay other writes less than a large one.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use kr_wire::batch::BatchHeader;
 use kr_wire::ids::{Offset, ProducerId};
 
-use crate::log::AbortedTransaction;
+use crate::index::AbortedTransaction;
 use crate::producer_state::ProducerEffect;
 
 /// State of all transactions at the current position in the log.

@@ -7,10 +7,21 @@
 
 use kr_wire::ids::{Offset, ProducerId};
 
-use crate::log::AbortedTransaction;
-
 /// Size of an entry in bytes.
 pub(crate) const ENTRY: usize = 34;
+
+/// Entry of the transaction index.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AbortedTransaction {
+    /// Producer id.
+    pub producer: ProducerId,
+    /// Offset of the first record in the transaction.
+    pub first_offset: Offset,
+    /// Offset of the abort marker.
+    pub last_offset: Offset,
+    /// Last stable offset at the time when the marker was appended.
+    pub last_stable_offset: Offset,
+}
 
 /// Encodes an entry.
 pub(crate) fn encode(entry: &AbortedTransaction) -> [u8; ENTRY] {

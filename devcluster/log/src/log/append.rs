@@ -9,13 +9,13 @@ use kr_wire::batch::{Batch, BatchHeader, Batches, TimestampType};
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::time::Now;
 
-use super::{Appended, Log, Origin};
+use super::{Appended, Log};
 use crate::config::LogConfig;
 use crate::error::{AppendError, LogError};
 use crate::mutants::{self, Mutant};
 use crate::producer_state::{Checked, ProducerEffect};
 use crate::segment::{Placed, Segment};
-use crate::validate::{corrupt, validate, validate_placed};
+use crate::validate::{Origin, corrupt, validate, validate_placed};
 
 /// Batch with its position in the bytes to append.
 #[derive(Debug)]

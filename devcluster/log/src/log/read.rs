@@ -4,8 +4,9 @@ use bytes::Bytes;
 use kr_wire::batch::{Batch, Batches, Limit};
 use kr_wire::ids::Offset;
 
-use super::{AbortedTransaction, FoundTimestamp, Log};
+use super::{FoundTimestamp, Log};
 use crate::error::{IoContext, LogError, ReadError};
+use crate::index::AbortedTransaction;
 use crate::layout::FileKind;
 use crate::piece::Piece;
 use crate::segment::Segment;

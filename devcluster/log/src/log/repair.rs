@@ -9,9 +9,9 @@ use std::path::PathBuf;
 use kr_wire::ids::{Offset, ProducerId};
 use kr_wire::producer_snapshot;
 
-use super::{AbortedTransaction, Log};
+use super::Log;
 use crate::error::LogError;
-use crate::index::transaction;
+use crate::index::{AbortedTransaction, transaction};
 use crate::layout::{FileKind, LEADER_EPOCH_CHECKPOINT};
 use crate::producer_state::{ProducerEffect, ProducerState};
 use crate::scan::{self, Scan};

@@ -19,7 +19,9 @@ use kr_wire::batch::{BatchBuilder, Batches, Limit};
 use kr_wire::control::{ControlRecord, EndTransactionMarker};
 
 use super::*;
+use crate::index::AbortedTransaction;
 use crate::testing::MemDisk;
+use crate::validate::Origin;
 
 pub(super) const DIR: &str = "/data/orders-0";
 pub(super) const NOW_MS: i64 = 1_700_000_000_000;
