@@ -15,9 +15,9 @@ use crate::error::UpError;
 use crate::logs;
 use crate::lookup::Brokers;
 use crate::readiness::{self, Seen};
-use crate::spec::TopicSpec;
+use crate::spec::{TopicSpec, profile_name};
 use crate::state_file::State;
-use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
+use crate::status::{Action, ClusterStatus, NodeReport, NodeView};
 use crate::traffic::Traffic;
 
 /// Maximum time for a node to return its status. A slower node counts as not responding.

@@ -86,12 +86,13 @@ pub use crate::secure::{
     write_login,
 };
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
+pub use crate::spec::profile_name;
 pub use crate::spec::{
     BadTopic, KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, RegistryChoice, Spec, TopicSpec,
     is_valid_name,
 };
 pub use crate::state_file::{NodeState, State, StateError};
-pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, profile_name};
+pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};
 pub use crate::targets::{Partition, Target, TargetError};
 pub use crate::trace_stream::{Trace, TraceEvent};
 pub use crate::traffic::TraceOptions;

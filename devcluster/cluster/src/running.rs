@@ -11,9 +11,8 @@ use kr_text::count::counted;
 use crate::listen::is_localhost;
 use crate::node_ids::listed;
 use crate::secure_mode::describe_mode;
-use crate::spec::{KRAFT_VERSION, Layout, RegistryChoice, Spec};
+use crate::spec::{KRAFT_VERSION, Layout, RegistryChoice, Spec, profile_name};
 use crate::state_file::State;
-use crate::status::profile_name;
 
 /// Error for an option that cannot be applied to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -177,6 +177,14 @@ mod is_real {
     }
 }
 
+/// Returns the name of a profile, as in the option `--profile`.
+pub fn profile_name(profile: Profile) -> &'static str {
+    match profile {
+        Profile::Fast => "fast",
+        Profile::Real => "real",
+    }
+}
+
 /// Returns true if the name is valid for a cluster, and thus for a directory and a context.
 pub fn is_valid_name(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');

@@ -5,11 +5,12 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
-use kr_node::{NodeStatus, Profile};
+use kr_node::NodeStatus;
 use kr_text::duration::show_duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::spec::profile_name;
 use crate::state_file::{NodeState, State};
 
 /// A cluster at one moment.
@@ -186,14 +187,6 @@ impl ClusterStatus {
             nodes: state.nodes.iter().map(|node| NodeView::of(node, "stopped", None)).collect(),
             faults: Vec::new(),
         }
-    }
-}
-
-/// Returns the name of a profile, as in the option `--profile`.
-pub fn profile_name(profile: Profile) -> &'static str {
-    match profile {
-        Profile::Fast => "fast",
-        Profile::Real => "real",
     }
 }
 
