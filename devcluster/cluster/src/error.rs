@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use rustix::io::Errno;
 
-use crate::open_files::TooFew;
-use crate::plan_error::PlanError;
-use crate::ports::PortError;
+use crate::os::open_files::TooFew;
+use crate::os::ports::PortError;
+use crate::plan::error::PlanError;
+use crate::plan::running::OptionRefused;
 use crate::readiness::LOST_DISKS;
-use crate::running::OptionRefused;
 
 /// Reason why a cluster cannot start.
 #[derive(Debug, thiserror::Error)]

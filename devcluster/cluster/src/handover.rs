@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
-use crate::properties::replication_defaults;
+use crate::plan::properties::replication_defaults;
 use crate::secure::{self, SecurityDir};
 use crate::state_file::State;
 

@@ -16,11 +16,11 @@ use tokio::sync::watch;
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::listen::addresses;
 use crate::logs;
+use crate::nodes::reservation::take;
+use crate::os::ports::PortError;
 use crate::plan::PortRule;
-use crate::ports::PortError;
-use crate::reservation::take;
+use crate::spec::listen::addresses;
 use crate::state_file::State;
 
 /// Default port, as in Confluent's registry.

@@ -12,9 +12,9 @@ use kr_client::private_file::write_private_unsynced;
 use kr_node::{Listeners, Profile, Roles};
 use serde::{Deserialize, Serialize};
 
-use crate::listen::{AdvertisedAddress, is_localhost, server};
-use crate::secure_mode::{CertificateDefect, SecureMode};
-use crate::secure_properties::planned_properties;
+use crate::spec::listen::{AdvertisedAddress, is_localhost, server};
+use crate::spec::secure_mode::{CertificateDefect, SecureMode};
+use crate::spec::secure_properties::planned_properties;
 
 /// Name of the file.
 pub const FILE_NAME: &str = "cluster.json";

@@ -13,24 +13,24 @@ use kr_server::FlushPool;
 use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
 
+use crate::cluster::control::{self, Remote};
 use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::control::{self, Remote};
-use crate::dispatcher::{COMMANDS, Dispatcher};
 use crate::error::UpError;
-use crate::host::{Host, Site, random_id, random_secret};
-use crate::listen::addresses;
-use crate::open_files;
+use crate::nodes::dispatcher::{COMMANDS, Dispatcher};
+use crate::nodes::host::{Host, Site, random_id, random_secret};
+use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
+use crate::os::open_files;
+use crate::os::ports::PortError;
+use crate::plan::error::PlanError;
+use crate::plan::properties;
+use crate::plan::running;
 use crate::plan::{self, NodePlan, PortRule};
-use crate::plan_error::PlanError;
-use crate::ports::PortError;
-use crate::properties;
 use crate::registry;
-use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
-use crate::running;
 use crate::secure::{self, TokenEndpoint};
-use crate::secure_mode::SecureMode;
 use crate::spec::Spec;
+use crate::spec::listen::addresses;
+use crate::spec::secure_mode::SecureMode;
 use crate::state_file::{NodeState, State, StateError};
 
 /// Maximum time to wait for a process that has the lock but does not respond.
@@ -285,7 +285,7 @@ fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
     tokio::spawn(control::serve(socket, Arc::downgrade(inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(inner)));
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    tokio::spawn(crate::heap::trim_when_idle(Arc::downgrade(inner)));
+    tokio::spawn(crate::os::heap::trim_when_idle(Arc::downgrade(inner)));
 }
 
 /// Writes the state with the id of this process, and binds the control socket.

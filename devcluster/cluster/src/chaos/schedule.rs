@@ -25,8 +25,8 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::faults::fault::Fault;
+use crate::faults::targets::Target;
 use crate::status::Action;
-use crate::targets::Target;
 
 /// All times of a schedule are multiples of this, in milliseconds.
 const TICK_MS: u64 = 100;

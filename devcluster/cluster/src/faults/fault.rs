@@ -7,8 +7,8 @@ use kr_text::duration::show_duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::faults::targets::{Target, TargetError};
 use crate::status::Action;
-use crate::targets::{Target, TargetError};
 
 /// Fault that lasts until it is undone or its time is up.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]

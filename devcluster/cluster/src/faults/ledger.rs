@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use kr_text::duration::show_duration;
 
 use super::fault::DiskFault;
-use crate::links::Links;
+use crate::faults::links::Links;
 use crate::status::{Action, ActiveFault};
 
 /// Effect of a fault on nodes that exist.

@@ -4,8 +4,8 @@ use kr_client::options::jaas;
 
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
-use crate::secure_mode::SecureMode;
-use crate::secure_properties::{PLAIN_MODULE, Properties, merged};
+use crate::spec::secure_mode::SecureMode;
+use crate::spec::secure_properties::{PLAIN_MODULE, Properties, merged};
 
 /// Returns the properties of the nodes, with the secrets from the files.
 pub(super) fn properties(

@@ -8,7 +8,7 @@ use rcgen::KeyPair;
 use super::authority::{Authority, CertificateSubject, CertifiedKey};
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
-use crate::secure_mode::CertificateDefect;
+use crate::spec::secure_mode::CertificateDefect;
 use crate::state_file::State;
 
 /// Host in a certificate with [`CertificateDefect::HostName`].

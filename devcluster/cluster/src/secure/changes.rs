@@ -14,8 +14,8 @@ use super::files::{self, SecurityDir};
 use super::{broker, certificates};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::secure_mode::{CertificateDefect, SecureMode};
-use crate::secure_properties::{of_first_listener, plain_property};
+use crate::spec::secure_mode::{CertificateDefect, SecureMode};
+use crate::spec::secure_properties::{of_first_listener, plain_property};
 use crate::state_file::State;
 
 /// Kafka's default number of iterations.

@@ -9,8 +9,8 @@ use super::certificates::{self, CERTIFICATE, KEY, KEYSTORE};
 use super::files::{self, SecurityDir};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::secure_mode::{ADMIN, ANONYMOUS, SecureMode};
-use crate::secure_properties::PLAIN_MODULE;
+use crate::spec::secure_mode::{ADMIN, ANONYMOUS, SecureMode};
+use crate::spec::secure_properties::PLAIN_MODULE;
 use crate::state_file::State;
 
 const JAVA_FILE: &str = "java.properties";

@@ -18,8 +18,8 @@ use kr_client::private_file::write_private_unsynced;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
-use crate::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 use crate::spec::is_valid_name;
+use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 
 /// Directory with the certificates, secrets and client files of a cluster.
 #[derive(Clone, Debug)]

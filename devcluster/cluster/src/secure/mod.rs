@@ -24,8 +24,8 @@ pub use self::files::SecurityDir;
 pub(crate) use self::tokens::TokenEndpoint;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::secure_mode::SecureMode;
-use crate::secure_properties::{ALLOW_EVERYONE, AUTHORIZER, planned_properties};
+use crate::spec::secure_mode::SecureMode;
+use crate::spec::secure_properties::{ALLOW_EVERYONE, AUTHORIZER, planned_properties};
 use crate::state_file::State;
 
 /// Returns true if every listener of the brokers needs SASL or a client certificate.

@@ -22,8 +22,8 @@ use super::files::{self, SecurityDir};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
-use crate::secure_properties::{AUDIENCE, ISSUER};
 use crate::spec::is_valid_name;
+use crate::spec::secure_properties::{AUDIENCE, ISSUER};
 
 const KEY_ID: &str = "kr-dev";
 const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);

@@ -10,8 +10,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 
 use crate::cluster::Cluster;
-use crate::control::{Remote, RemoteError, Request};
-use crate::dispatcher::NodeSnapshot;
+use crate::cluster::control::{Remote, RemoteError, Request};
+use crate::nodes::dispatcher::NodeSnapshot;
 
 /// Maximum time for the nodes to stop or to continue.
 const FREEZE_TIMEOUT: Duration = Duration::from_secs(60);

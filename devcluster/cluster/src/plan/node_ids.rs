@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_node::Roles;
 
-use crate::plan_error::PlanError;
+use crate::plan::error::PlanError;
 use crate::spec::{Layout, MAX_NODES, Spec};
 
 /// Id of the first node that is only a controller.

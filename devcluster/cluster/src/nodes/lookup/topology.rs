@@ -9,7 +9,7 @@ use kr_wire::messages::{
 };
 
 use super::{Brokers, METADATA_VERSION};
-use crate::membership::Assignment;
+use crate::nodes::membership::Assignment;
 use crate::state_file::NodeState;
 
 const ELECT_LEADERS_VERSION: i16 = 2;

@@ -3,6 +3,8 @@
 //! It belongs to the cluster, so both outlive a node that is killed. The nodes call it on their own threads and must
 //! never wait for a reader. A request that does not fit into the queue of a trace is counted and dropped.
 
+pub(crate) mod trace_stream;
+
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -7,7 +7,7 @@ use kr_server::Clock;
 use kr_wire::time::Mono;
 
 use crate::cluster::Cluster;
-use crate::control::{Remote, RemoteError, Reply, Request, invalid_response};
+use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
 
 /// Pause between two checks while waiting for hits.
 const HITS_POLL: Duration = Duration::from_millis(10);

@@ -6,14 +6,14 @@ use std::time::Duration;
 use kr_node::RuleState;
 use kr_text::count::counted;
 
-use super::fault::{Fault, FaultError};
-use super::ledger::Effect;
 use crate::cluster::Cluster;
-use crate::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
-use crate::dispatcher::{Command, FaultCommand};
-use crate::links::Links;
+use crate::cluster::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
+use crate::faults::fault::{Fault, FaultError};
+use crate::faults::ledger::Effect;
+use crate::faults::links::Links;
+use crate::faults::targets::{Target, TargetError};
+use crate::nodes::dispatcher::{Command, FaultCommand};
 use crate::status::{Action, ActiveFault, NodeReport};
-use crate::targets::{Target, TargetError};
 
 impl Cluster {
     /// Applies a fault, or ends one, on the nodes that the targets select now. Returns one report per node. An error of

@@ -1,4 +1,15 @@
-//! Handle of a running cluster: its status and its end. Its faults are in [`crate::faults`].
+//! Handle of a running cluster: its status and its end.
+//!
+//! The other files add one operation each, for this process and for others, which connect through [`control`].
+
+pub(crate) mod control;
+pub(crate) mod fault_rules;
+pub(crate) mod freeze;
+mod inject;
+mod rebalance;
+mod reshape;
+mod resolve;
+mod traffic_requests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,10 +21,10 @@ use kr_node::{Event, FaultRules, Level, NodeSecret};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
 use crate::error::UpError;
 use crate::logs;
-use crate::lookup::Brokers;
+use crate::nodes::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
+use crate::nodes::lookup::Brokers;
 use crate::readiness::{self, Seen};
 use crate::spec::{TopicSpec, profile_name};
 use crate::state_file::State;

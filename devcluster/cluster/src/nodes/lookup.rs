@@ -22,10 +22,10 @@ use kr_wire::messages::{
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::dispatcher::NodeSnapshot;
 use crate::error::UpError;
+use crate::faults::targets::Partition;
+use crate::nodes::dispatcher::NodeSnapshot;
 use crate::spec::TopicSpec;
-use crate::targets::Partition;
 
 /// Maximum time for one broker to answer a lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::holder;
+use crate::os::holder;
 use crate::plan::PortRule;
 
 /// Number of connections that the kernel completes before the node accepts them.
@@ -187,7 +187,7 @@ mod tests {
     use std::net::{Ipv4Addr, TcpStream};
 
     use super::*;
-    use crate::listen::addresses;
+    use crate::spec::listen::addresses;
 
     fn reserve(rule: PortRule) -> Result<Port, PortError> {
         Port::reserve(rule, &addresses(None))

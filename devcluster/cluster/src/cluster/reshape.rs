@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 
 use kr_node::Level;
 
+use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
 use crate::cluster::{Cluster, ask_all};
-use crate::control::{Remote, RemoteError, Reply, Request, invalid_response};
-use crate::dispatcher::{Command, NewShape};
 use crate::error::UpError;
-use crate::host::Host;
-use crate::membership::{self, Assignment, ChangedNode, NewNode, NodeChange, NodeChangeError, Voters};
-use crate::open_files;
-use crate::properties::too_few_brokers;
+use crate::nodes::dispatcher::{Command, NewShape};
+use crate::nodes::host::Host;
+use crate::nodes::membership::{self, Assignment, ChangedNode, NewNode, NodeChange, NodeChangeError, Voters};
+use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
+use crate::os::open_files;
+use crate::plan::properties::too_few_brokers;
 use crate::readiness::{self, Seen};
-use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::secure;
 use crate::state_file::{NodeState, State};
 use crate::status::{Action, NodeView};

@@ -3,17 +3,21 @@
 //! A later start keeps the identity, ports and controllers of a cluster. It can add brokers, and change properties and the
 //! profile.
 
+pub(crate) mod error;
+pub(crate) mod node_ids;
+pub(crate) mod properties;
+pub(crate) mod running;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_node::{Listeners, Roles, Seed};
 
-use crate::listen::is_localhost;
-use crate::node_ids::{self, check_count, listed, next_id};
-use crate::plan_error::PlanError;
-use crate::properties;
-use crate::running::differing_first_option;
-use crate::secure_mode::{SecureMode, describe_mode};
-use crate::secure_properties::planned_properties;
+use crate::plan::error::PlanError;
+use crate::plan::node_ids::{check_count, listed, next_id};
+use crate::plan::running::differing_first_option;
+use crate::spec::listen::is_localhost;
+use crate::spec::secure_mode::{SecureMode, describe_mode};
+use crate::spec::secure_properties::planned_properties;
 use crate::spec::{KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, Spec, is_valid_name};
 use crate::state_file::{NodeState, State};
 

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use super::{Command, Dispatcher, Waiting};
 use crate::faults::fault::DiskFault;
 use crate::faults::ledger::{Effect, Ledger};
-use crate::host::HostState;
+use crate::nodes::host::HostState;
 use crate::status::{Action, ActiveFault, NodeReport};
 
 /// Request that concerns the faults of links and disks, or all faults.

@@ -11,10 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::error::UpError;
-use crate::node_ids::{check_count, listed, next_id};
+use crate::plan::error::PlanError;
+use crate::plan::node_ids::{check_count, listed, next_id};
+use crate::plan::properties;
 use crate::plan::{self, NodePlan, Plan, PortRule};
-use crate::plan_error::PlanError;
-use crate::properties;
 use crate::spec::{MAX_NODES, Spec};
 use crate::state_file::{NodeState, State};
 use crate::status::NodeView;

@@ -9,10 +9,10 @@ use kr_node::Listener;
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::host::Host;
-use crate::listen::addresses;
+use crate::nodes::host::Host;
+use crate::os::ports::{Port, PortError};
 use crate::plan::{NodePlan, Plan, PortRule};
-use crate::ports::{Port, PortError};
+use crate::spec::listen::addresses;
 
 /// Maximum time to wait for a port of another `kr`, which may be shutting down, and the pause between two attempts.
 const PORT_TIMEOUT: Duration = Duration::from_secs(1);

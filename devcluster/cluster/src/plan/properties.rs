@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use kr_node::Listeners;
 
-use crate::plan_error::PlanError;
+use crate::plan::error::PlanError;
 use crate::state_file::State;
 
 /// Properties that the cluster sets for each node itself, each with the option that influences it.

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use kr_client::options::jaas;
 
-use crate::secure_mode::{ADMIN, SecureMode};
+use crate::spec::secure_mode::{ADMIN, SecureMode};
 
 /// Files that the brokers read, in the directory `security` of the cluster.
 pub(crate) const AUTHORITY_FILE: &str = "ca.pem";
@@ -99,8 +99,8 @@ mod tests {
     fn every_mode_has_valid_properties() {
         for mode in SecureMode::ALL {
             let properties = planned_properties(Some(mode), &Properties::new());
-            assert_eq!(crate::properties::check(&properties), Ok(()));
-            let listeners = crate::properties::listeners(&properties).expect("valid listeners");
+            assert_eq!(crate::plan::properties::check(&properties), Ok(()));
+            let listeners = crate::plan::properties::listeners(&properties).expect("valid listeners");
             assert_eq!(listeners.brokers[0].protocol, mode.protocol());
         }
     }

@@ -1,6 +1,10 @@
 //! Options of a cluster as the user wrote them. An absent option means the existing value, or the default for a new
 //! cluster.
 
+pub(crate) mod listen;
+pub(crate) mod secure_mode;
+pub(crate) mod secure_properties;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
@@ -10,8 +14,8 @@ use std::str::FromStr;
 use kr_node::Profile;
 use serde::{Deserialize, Serialize};
 
-use crate::listen::AdvertisedAddress;
-use crate::secure_mode::{CertificateDefect, SecureMode};
+use crate::spec::listen::AdvertisedAddress;
+use crate::spec::secure_mode::{CertificateDefect, SecureMode};
 
 /// Maximum number of nodes. They share a process, and the ids of separate controllers start above this number.
 pub const MAX_NODES: u32 = 100;

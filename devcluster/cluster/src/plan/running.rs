@@ -8,9 +8,9 @@ use kr_client::options::secret::is_secret_name;
 use kr_node::Roles;
 use kr_text::count::counted;
 
-use crate::listen::is_localhost;
-use crate::node_ids::listed;
-use crate::secure_mode::describe_mode;
+use crate::plan::node_ids::listed;
+use crate::spec::listen::is_localhost;
+use crate::spec::secure_mode::describe_mode;
 use crate::spec::{KRAFT_VERSION, Layout, RegistryChoice, Spec, profile_name};
 use crate::state_file::State;
 

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use kr_traffic::ClientList;
 
-use crate::control::{Remote, RemoteError, Reply, Request, invalid_response};
-use crate::trace_stream::Trace;
+use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
 use crate::traffic::TraceOptions;
+use crate::traffic::trace_stream::Trace;
 
 impl Remote {
     /// Returns the clients that were connected within `since`. Starts all counts again if `reset` is true.

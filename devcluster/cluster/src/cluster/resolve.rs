@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use crate::cluster::{Cluster, ask_all};
-use crate::dispatcher::NodeSnapshot;
-use crate::lookup::Replicas;
+use crate::faults::targets::{self, Target, TargetError, View};
+use crate::nodes::dispatcher::NodeSnapshot;
+use crate::nodes::lookup::Replicas;
 use crate::readiness;
-use crate::targets::{self, Target, TargetError, View};
 
 /// Maximum time that a role may be vacant before a target with that role fails, and the pause between two checks.
 pub(super) const ROLE_TIMEOUT: Duration = Duration::from_secs(5);

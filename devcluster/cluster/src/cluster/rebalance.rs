@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use super::fault::{FaultError, RebalancedGroup};
 use super::resolve::{ROLE_POLL, ROLE_TIMEOUT};
 use crate::cluster::Cluster;
-use crate::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
-use crate::dispatcher::NodeSnapshot;
-use crate::targets::{Target, TargetError};
+use crate::cluster::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
+use crate::faults::fault::{FaultError, RebalancedGroup};
+use crate::faults::targets::{Target, TargetError};
+use crate::nodes::dispatcher::NodeSnapshot;
 
 /// Maximum time for a node to answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);

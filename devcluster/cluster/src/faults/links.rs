@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::faults::targets::TargetError;
 use crate::state_file::NodeState;
-use crate::targets::TargetError;
 
 /// Pairs of nodes, each with the smaller id first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -20,12 +20,12 @@ use tokio::net::{UnixListener, UnixStream};
 
 use crate::cluster::{Cluster, Inner};
 use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
-use crate::membership::{ChangedNode, NodeChange, NodeChangeError};
+use crate::faults::targets::Target;
+use crate::nodes::membership::{ChangedNode, NodeChange, NodeChangeError};
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
-use crate::targets::Target;
-use crate::trace_stream;
 use crate::traffic::TraceOptions;
+use crate::traffic::trace_stream;
 
 /// Maximum length of a request.
 const LINE_MAX_BYTES: u64 = 1 << 20;
