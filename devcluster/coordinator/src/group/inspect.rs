@@ -1,6 +1,4 @@
 //! Read-only access to the state of a shard, for the checks of the simulator.
-//!
-//! Available only with the feature `inspect`.
 
 use kr_wire::group_records::OffsetCommitValue;
 use kr_wire::ids::PartitionId;
