@@ -16,17 +16,18 @@ mod share;
 mod timers;
 mod txn;
 
-pub use group::cluster_metadata::{ClusterMetadata, GroupOverrides, GroupSettings, TopicMetadata};
+pub use group::cluster_metadata::{ClusterMetadata, TopicMetadata};
 pub use group::config::{
-    ConsumerConfig, GroupConfig, GroupTimeOverrides, GroupTimes, MigrationPolicy, ShareGroupConfig,
+    Assignor, ConsumerConfig, GroupConfig, GroupOverrides, GroupSettings, GroupTimeOverrides, GroupTimes,
+    MigrationPolicy, ShareGroupConfig, StreamsConfig, StreamsOverrides,
 };
-pub use group::consumer::Assignor;
+pub use group::effects::Output;
 pub use group::forced_rebalance::ForcedRebalance;
 pub use group::offsets::{join_offset_fetch, split_offset_fetch};
-pub use group::request::{Caller, GroupRequest, GroupResponse, HiddenTopics};
-pub use group::shard::{GroupShard, Output, TopicPartitions};
-pub use group::share::{ShareCallId, SharePartitionsOfTopic, ShareStateResults};
-pub use group::streams::{MISSING_INTERNAL_TOPICS, StreamsConfig, StreamsOverrides, topics_of};
+pub use group::request::{Caller, GroupRequest, GroupResponse, HiddenTopics, SharePartitionsOfTopic};
+pub use group::shard::{GroupShard, TopicPartitions};
+pub use group::share::{ShareCallId, ShareStateResults};
+pub use group::streams::{MISSING_INTERNAL_TOPICS, topics_of};
 #[cfg(any(test, feature = "mutants"))]
 pub use mutants::Mutants;
 pub use partition::partition_for;

@@ -10,9 +10,9 @@ use bytes::Bytes;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{GroupId, OffsetCommitResponse, OffsetDeleteResponse};
 
+use crate::group::any_group::Group;
 use crate::group::classic::Member;
 use crate::group::request::GroupResponse;
-use crate::group::shard::Group;
 use crate::group::share::ShareCall;
 use crate::shard::{AppendId, Token};
 

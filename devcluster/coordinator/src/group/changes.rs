@@ -12,10 +12,11 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::GroupRecord;
 use kr_wire::time::Now;
 
+use crate::group::any_group::{Group, GroupProtocol};
 use crate::group::appends::Completion;
 use crate::group::modern::Draft;
 use crate::group::request::{Caller, GroupRequest};
-use crate::group::shard::{Group, GroupProtocol, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::group::share::{ShareCallId, ShareStateResults};
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Token, append_error};

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use kr_wire::ids::TopicId;
 
-use crate::group::config::GroupTimeOverrides;
-use crate::group::streams::StreamsOverrides;
+use crate::group::config::GroupSettings;
 
 /// Topic that groups can subscribe to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,30 +23,6 @@ impl TopicMetadata {
     pub fn partition_count(&self) -> i32 {
         i32::try_from(self.racks.len()).unwrap_or(i32::MAX)
     }
-}
-
-/// Configs of a group. With `None`, the broker's value applies (Kafka: `GroupConfig`).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct GroupOverrides {
-    /// `consumer.*`
-    pub consumer: GroupTimeOverrides,
-    /// `share.*`
-    pub share: GroupTimeOverrides,
-}
-
-/// Dynamic configs from the metadata log.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GroupSettings {
-    /// Group configs by group id.
-    pub groups: BTreeMap<String, GroupOverrides>,
-    /// `streams.*` configs by group id.
-    pub streams: BTreeMap<String, StreamsOverrides>,
-    /// `group.consumer.assignment.interval.ms`, if it was changed dynamically.
-    pub assignment_interval: Option<Duration>,
-    /// `group.share.assignment.interval.ms`, if it was changed while the broker runs.
-    pub share_assignment_interval: Option<Duration>,
-    /// `group.streams.assignment.interval.ms`, if it was changed dynamically.
-    pub streams_assignment_interval: Option<Duration>,
 }
 
 /// Topics and group configs at one version of the cluster metadata.

@@ -14,11 +14,42 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 use crate::group::appends::{Appends, Completion};
 use crate::group::config::GroupConfig;
 use crate::group::request::GroupResponse;
-use crate::group::shard::Output;
+use crate::group::share::ShareCallId;
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Token};
+use crate::share::state::ShareStateRequest;
 use crate::timers::Timers;
 use crate::txn::Producer;
+
+/// Effect that the driver performs, in order.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Output {
+    /// Answer a request. Each request is answered exactly once.
+    Reply {
+        /// Id of the request.
+        token: Token,
+        /// Response to send.
+        response: GroupResponse,
+    },
+    /// Append records to the partition as one batch, after all earlier ones, and report the result to
+    /// [`GroupShard::appended`](crate::GroupShard::appended).
+    Append {
+        /// Id of the append.
+        id: AppendId,
+        /// Keys and values. There is at least one record.
+        records: Vec<KeyValue>,
+        /// Producer of the transaction that the batch belongs to.
+        transaction: Option<Producer>,
+    },
+    /// Send requests to the share coordinators of their partitions, and report the results to
+    /// [`GroupShard::share_state_answered`](crate::GroupShard::share_state_answered).
+    ShareState {
+        /// Id of the requests.
+        id: ShareCallId,
+        /// Requests to send, one per partition.
+        requests: Vec<ShareStateRequest>,
+    },
+}
 
 /// Effects and environment shared by the groups of a shard.
 #[derive(Debug)]

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use kr_wire::time::Now;
 
+use crate::group::any_group::{Group, GroupProtocol};
 use crate::group::appends::Completion;
 use crate::group::consumer::Consumer;
 use crate::group::modern::Draft;
-use crate::group::shard::{Group, GroupProtocol, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::group::share::Share;
 use crate::group::streams::Streams;
 use crate::group::timer::Timer;

@@ -3,7 +3,8 @@
 use kr_wire::group_records::OffsetCommitValue;
 use kr_wire::ids::PartitionId;
 
-use crate::group::shard::{Group, GroupShard};
+use crate::group::any_group::Group;
+use crate::group::shard::GroupShard;
 
 impl GroupShard {
     /// Returns the generation of a classic group or the epoch of a group of another protocol. `None` if there is no

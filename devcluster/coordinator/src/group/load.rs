@@ -8,12 +8,13 @@ use kr_wire::ids::ProducerId;
 use kr_wire::primitives::DecodeError;
 use kr_wire::time::Now;
 
+use crate::group::any_group::{Group, GroupProtocol};
 use crate::group::classic::ClassicGroup;
 use crate::group::consumer::Consumer;
 use crate::group::modern::{ModernGroup, ModernRecord};
 use crate::group::offsets::{OffsetKey, Offsets};
 use crate::group::settle::answer;
-use crate::group::shard::{Group, GroupProtocol, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::group::share::Share;
 use crate::group::streams::Streams;
 use crate::mutants::mutant;

@@ -3,6 +3,7 @@
 //! [`shard`] is the interface. Each protocol has a folder: [`classic`], [`consumer`], [`share`] and [`streams`].
 //! [`modern`] has what the last three have in common, and [`offsets`] the committed offsets of all groups.
 
+pub(crate) mod any_group;
 pub(crate) mod appends;
 pub(crate) mod changes;
 pub(crate) mod classic;

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use kr_wire::messages::create_topics_request::CreatableTopic;
 use kr_wire::messages::delete_groups_response::DeletableGroupResult;
@@ -29,8 +30,10 @@ use kr_wire::messages::{
 };
 
 use crate::group::offsets::offset_fetch_error;
-use crate::group::share::SharePartitionsOfTopic;
 use crate::txn::Producer;
+
+/// Protocol type of consumers. The coordinator can read their subscriptions.
+pub(crate) const CONSUMER: &str = "consumer";
 
 /// Sender of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -97,6 +100,17 @@ pub enum GroupRequest {
     Delete(GroupId),
     /// OffsetDelete v0.
     OffsetDelete(OffsetDeleteRequest),
+}
+
+/// Partitions of a topic for which a share group has state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SharePartitionsOfTopic {
+    /// Id of the topic.
+    pub id: TopicId,
+    /// Name of the topic.
+    pub name: String,
+    /// Partitions in ascending order.
+    pub partitions: BTreeSet<PartitionId>,
 }
 
 /// Response to a [`GroupRequest`], in the format of the request's version.

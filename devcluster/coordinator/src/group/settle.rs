@@ -5,9 +5,10 @@ use kr_wire::messages::OffsetDeleteResponse;
 use kr_wire::messages::delete_groups_response::DeletableGroupResult;
 use kr_wire::time::Now;
 
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::request::GroupResponse;
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::shard::{AppendId, Token, append_error};
 
 impl GroupShard {

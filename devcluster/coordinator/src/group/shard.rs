@@ -6,165 +6,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::group_records::{GroupRecord, KeyValue};
 use kr_wire::ids::PartitionId;
 use kr_wire::messages::HeartbeatResponse;
-use kr_wire::messages::list_groups_response::ListedGroup;
 use kr_wire::time::{Mono, Now};
 
+use crate::group::any_group::Group;
 use crate::group::appends::Settled;
 use crate::group::changes::Changes;
 use crate::group::classic::{self, ClassicGroup, Waiter};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::config::GroupConfig;
-use crate::group::consumer::{Consumer, ConsumerGroup};
-use crate::group::effects::Effects;
-use crate::group::modern::{ModernGroup, ModernProtocol};
+use crate::group::effects::{Effects, Output};
 use crate::group::offsets::Offsets;
 use crate::group::request::{Caller, GroupRequest, GroupResponse};
-use crate::group::share::{Share, ShareCallId, ShareCalls, ShareGroup};
-use crate::group::streams::{Streams, StreamsGroup};
+use crate::group::share::ShareCalls;
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Lifecycle, Token};
-use crate::share::state::ShareStateRequest;
-use crate::txn::Producer;
 
 /// Partitions by topic name.
 pub type TopicPartitions = BTreeMap<String, Vec<PartitionId>>;
-
-/// Effect that the driver performs, in order.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Output {
-    /// Answer a request. Each request is answered exactly once.
-    Reply {
-        /// Id of the request.
-        token: Token,
-        /// Response to send.
-        response: GroupResponse,
-    },
-    /// Append records to the partition as one batch, after all earlier ones, and report the result to
-    /// [`GroupShard::appended`].
-    Append {
-        /// Id of the append.
-        id: AppendId,
-        /// Keys and values. There is at least one record.
-        records: Vec<KeyValue>,
-        /// Producer of the transaction that the batch belongs to.
-        transaction: Option<Producer>,
-    },
-    /// Send requests to the share coordinators of their partitions, and report the results to
-    /// [`GroupShard::share_state_answered`].
-    ShareState {
-        /// Id of the requests.
-        id: ShareCallId,
-        /// Requests to send, one per partition.
-        requests: Vec<ShareStateRequest>,
-    },
-}
-
-/// Group of any protocol.
-#[derive(Clone, Debug)]
-pub(crate) enum Group {
-    Classic(Box<ClassicGroup>),
-    Consumer(Arc<ConsumerGroup>),
-    Streams(Arc<StreamsGroup>),
-    Share(Arc<ShareGroup>),
-}
-
-/// Protocol of one of the variants of [`Group`].
-pub(crate) trait GroupProtocol: ModernProtocol {
-    /// Converts a group of this protocol.
-    const INTO_GROUP: fn(Arc<ModernGroup<Self>>) -> Group;
-
-    /// Returns the group if it has this protocol.
-    fn of(group: &mut Group) -> Option<&mut Arc<ModernGroup<Self>>>;
-}
-
-macro_rules! group_protocols {
-    ($($protocol:ident)*) => {
-        $(impl GroupProtocol for $protocol {
-            const INTO_GROUP: fn(Arc<ModernGroup<Self>>) -> Group = Group::$protocol;
-
-            fn of(group: &mut Group) -> Option<&mut Arc<ModernGroup<Self>>> {
-                if let Group::$protocol(group) = group { Some(group) } else { None }
-            }
-        })*
-    };
-}
-group_protocols!(Consumer Share Streams);
-
-impl Group {
-    pub(crate) fn is_empty(&self) -> bool {
-        match self {
-            Self::Classic(group) => group.is_empty(),
-            Self::Consumer(group) => group.is_empty(),
-            Self::Streams(group) => group.is_empty(),
-            Self::Share(group) => group.is_empty(),
-        }
-    }
-
-    /// Returns true if the group has no members or other state and may be replaced. It may still have offsets.
-    pub(crate) fn is_disposable(&self) -> bool {
-        // A share group has offsets at the share coordinators.
-        self.is_empty() && !matches!(self, Self::Share(_))
-    }
-
-    /// Returns true if the members are consumers, whose subscriptions are known.
-    pub(crate) fn members_are_consumers(&self) -> bool {
-        match self {
-            Self::Classic(group) => group.members_are_consumers(),
-            Self::Consumer(_) | Self::Streams(_) => true,
-            Self::Share(_) => false,
-        }
-    }
-
-    pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
-        match self {
-            Self::Classic(group) => group.is_subscribed_to(topic),
-            Self::Consumer(group) => group.is_subscribed_to(topic),
-            Self::Streams(group) => group.is_subscribed_to(topic),
-            Self::Share(group) => group.is_subscribed_to(topic),
-        }
-    }
-
-    /// Returns whether a consumer or streams group has a member.
-    pub(crate) fn has_member(&self, member: &str) -> bool {
-        match self {
-            Self::Consumer(group) => group.members.contains_key(member),
-            Self::Streams(group) => group.members.contains_key(member),
-            Self::Classic(_) | Self::Share(_) => false,
-        }
-    }
-
-    /// Returns the time that a member of a consumer or streams group has to revoke partitions or tasks. `None` if it
-    /// need not revoke any.
-    pub(crate) fn revocation_timeout(&self, member: &str) -> Option<Duration> {
-        match self {
-            Self::Consumer(group) => group.revocation_timeout(member),
-            Self::Streams(group) => group.revocation_timeout(member),
-            Self::Classic(_) | Self::Share(_) => None,
-        }
-    }
-
-    /// Returns the records that delete the group, without those for its offsets.
-    pub(crate) fn tombstones(&self, id: &str) -> Vec<KeyValue> {
-        match self {
-            Self::Classic(_) => vec![classic::tombstone(id)],
-            Self::Consumer(group) => group.tombstones(id).iter().map(GroupRecord::encode).collect(),
-            Self::Streams(group) => group.tombstones(id).iter().map(GroupRecord::encode).collect(),
-            Self::Share(group) => group.tombstones(id).iter().map(GroupRecord::encode).collect(),
-        }
-    }
-
-    pub(crate) fn list(&self, id: &str) -> ListedGroup {
-        match self {
-            Self::Classic(group) => group.list(),
-            Self::Consumer(group) => group.list(id),
-            Self::Streams(group) => group.list(id),
-            Self::Share(group) => group.list(id),
-        }
-    }
-}
 
 /// Coordinator of the groups in one partition of `__consumer_offsets`.
 ///

@@ -29,6 +29,7 @@ use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
 
+use crate::group::request::CONSUMER;
 use crate::shard::AppendId;
 
 pub(crate) use describe::describe_unknown;
@@ -36,9 +37,6 @@ pub(crate) use join::{Joining, MEMBER_ID_REQUIRED_FROM};
 pub(crate) use leave::leaving;
 pub(crate) use member::{Member, Protocol, Waiter, Waiting};
 pub(crate) use record::{deletion, tombstone};
-
-/// Protocol type of consumers. The coordinator can read their subscriptions.
-pub(crate) const CONSUMER: &str = "consumer";
 
 /// Initial delay, during which an empty group waits for more members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_wire::group_records::{ClassicMember, GroupKey, GroupMetadataValue, GroupRecord, KeyValue};
 
-use super::{CONSUMER, ClassicGroup, Member, Phase, Protocol, Unsynced, Waiting};
+use super::{ClassicGroup, Member, Phase, Protocol, Unsynced, Waiting};
+use crate::group::request::CONSUMER;
 
 impl ClassicGroup {
     /// Restores a group from its record. It is stable if it has members, otherwise empty.

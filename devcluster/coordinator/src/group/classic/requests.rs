@@ -12,10 +12,11 @@ use kr_wire::messages::{
 };
 use kr_wire::time::Now;
 
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::classic::{self, ClassicGroup, Joining, Waiter};
 use crate::group::request::{Caller, GroupResponse, leave_response};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 
 impl GroupShard {
     /// Handles a JoinGroup request. Creates the group if necessary and writes its first record. If an empty group of

@@ -24,12 +24,13 @@ use super::heartbeat::{Before, sorted};
 use super::member::without_epochs;
 use super::metadata_hash::metadata_hash;
 use super::{ConsumerGroup, ConsumerMember};
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
-use crate::group::classic::{CONSUMER, MEMBER_ID_REQUIRED_FROM, Waiter};
+use crate::group::classic::{MEMBER_ID_REQUIRED_FROM, Waiter};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::{MemberState, Refusal};
-use crate::group::request::{Caller, GroupResponse, join_error, leave_response};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::request::{CONSUMER, Caller, GroupResponse, join_error, leave_response};
+use crate::group::shard::GroupShard;
 use crate::group::timer::Timer;
 use crate::shard::Token;
 

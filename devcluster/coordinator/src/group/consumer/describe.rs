@@ -8,8 +8,9 @@ use kr_wire::messages::consumer_group_describe_response::{
 use kr_wire::messages::{GroupId, TopicName};
 
 use super::member::{Partitions, without_epochs};
-use super::{Assignor, ConsumerGroup, ConsumerMember};
+use super::{ConsumerGroup, ConsumerMember};
 use crate::group::cluster_metadata::ClusterMetadata;
+use crate::group::config::Assignor;
 
 impl ConsumerGroup {
     /// Describes the group with its members and their assignments.

@@ -7,14 +7,14 @@ use kr_wire::group_records::{
     TargetAssignmentMetadataValue,
 };
 
-use super::assignor::{Assignor, Subscriber, assign};
+use super::assignor::{Subscriber, assign};
 use super::member::Partitions;
 use super::metadata_hash::metadata_hash;
 use super::reconcile::Reconciliation;
 use super::replay::regex_key;
 use super::{Consumer, ConsumerGroup, ConsumerMember, regex};
 use crate::group::cluster_metadata::ClusterMetadata;
-use crate::group::config::ConsumerSettings;
+use crate::group::config::{Assignor, ConsumerSettings};
 use crate::group::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
 use crate::group::request::Caller;
 

@@ -17,10 +17,11 @@ use super::heartbeat::sorted;
 use super::member::{Partitions, with_epoch};
 use super::metadata_hash::metadata_hash;
 use super::{ConsumerGroup, ConsumerMember};
+use crate::group::any_group::Group;
 use crate::group::classic::{self, ClassicGroup, Member, Protocol, Waiting};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::{MemberState, Refusal};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 
 impl GroupShard {
     /// Converts a classic group with members to a consumer group, if that is allowed.

@@ -33,7 +33,6 @@ use kr_wire::ids::{PartitionId, TopicId};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::{ModernGroup, ModernMember};
 
-pub use assignor::Assignor;
 pub(crate) use member::{Partitions, restored_target, target_record};
 pub(crate) use metadata_hash::metadata_hash;
 

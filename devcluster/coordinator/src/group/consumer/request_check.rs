@@ -4,7 +4,7 @@
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::ConsumerGroupHeartbeatRequest;
 
-use super::Assignor;
+use crate::group::config::Assignor;
 use crate::group::modern::{JOIN, LEAVE, Refusal, STATIC_MEMBER_LEFT};
 
 /// First version in which members generate their own ids (KIP-1082).

@@ -10,11 +10,12 @@ use kr_wire::time::Now;
 
 use super::draft::{Draft, GroupContext};
 use super::{Consumer, heartbeat, request_check};
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::config::ConsumerSettings;
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, STATIC_MEMBER_LEFT, unknown_group};
 use crate::group::request::{Caller, GroupResponse};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::mutants::mutant;
 use crate::shard::Token;
 

@@ -7,7 +7,8 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
 use super::{Draft, GroupContext, Refusal};
-use crate::group::shard::{Group, GroupProtocol, GroupShard};
+use crate::group::any_group::{Group, GroupProtocol};
+use crate::group::shard::GroupShard;
 use crate::group::timer::Timer;
 
 impl GroupShard {

@@ -11,11 +11,12 @@ use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, Off
 use kr_wire::time::Now;
 
 use super::OffsetKey;
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::classic::{ClassicGroup, Phase};
 use crate::group::modern::Committer;
 use crate::group::request::{GroupResponse, offset_commit_error};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::mutants::mutant;
 use crate::shard::Token;
 use crate::txn::Producer;

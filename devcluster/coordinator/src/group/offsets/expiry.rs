@@ -7,9 +7,10 @@ use kr_wire::group_records::OffsetCommitValue;
 use kr_wire::time::Now;
 
 use super::OffsetKey;
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::classic::Phase;
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 
 /// Start of the retention time of an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,7 +12,8 @@ use kr_wire::messages::offset_fetch_response::{
 };
 use kr_wire::messages::{OffsetFetchRequest, OffsetFetchResponse, TopicName};
 
-use crate::group::shard::{Group, GroupShard};
+use crate::group::any_group::Group;
+use crate::group::shard::GroupShard;
 
 /// First version with several groups per request.
 const BATCHED_FROM: i16 = 8;

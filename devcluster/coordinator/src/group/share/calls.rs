@@ -14,10 +14,12 @@ use kr_wire::share_records::SharePartitionKey;
 use kr_wire::time::{Mono, Now};
 
 use super::{Share, ShareGroup};
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::changes::Deferred;
+use crate::group::effects::Output;
 use crate::group::request::{GroupRequest, GroupResponse};
-use crate::group::shard::{Group, GroupShard, Output};
+use crate::group::shard::GroupShard;
 use crate::shard::Token;
 use crate::share::state::{ShareStateAction, ShareStateRequest};
 

@@ -1,9 +1,7 @@
 //! Share groups in the responses to ShareGroupDescribe and DescribeShareGroupOffsets.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
 use kr_wire::messages::{GroupId, TopicName};
@@ -12,17 +10,7 @@ use super::assignor::SIMPLE;
 use super::{Share, ShareGroup, ShareMember};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::ModernProtocol;
-
-/// Partitions of a topic for which a share group has state.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SharePartitionsOfTopic {
-    /// Id of the topic.
-    pub id: TopicId,
-    /// Name of the topic.
-    pub name: String,
-    /// Partitions in ascending order.
-    pub partitions: BTreeSet<PartitionId>,
-}
+use crate::group::request::SharePartitionsOfTopic;
 
 impl ShareGroup {
     /// Describes the group with its members and their assignments.

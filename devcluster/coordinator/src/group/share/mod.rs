@@ -30,7 +30,6 @@ use state_partitions::StatePartitions;
 
 pub(crate) use calls::{ShareCall, ShareCalls};
 pub use calls::{ShareCallId, ShareStateResults};
-pub use describe::SharePartitionsOfTopic;
 pub(crate) use draft::ShareDraft;
 
 /// Group with the share protocol.

@@ -6,14 +6,14 @@ use kr_wire::messages::share_group_describe_response::DescribedGroup;
 use kr_wire::messages::{GroupId, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 use kr_wire::time::Now;
 
-use super::describe::SharePartitionsOfTopic;
 use super::draft::ShareDraft;
 use super::{Share, heartbeat};
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::config::EffectiveTimes;
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, unknown_group};
-use crate::group::request::{Caller, GroupResponse};
-use crate::group::shard::{Group, GroupShard, TopicPartitions};
+use crate::group::request::{Caller, GroupResponse, SharePartitionsOfTopic};
+use crate::group::shard::{GroupShard, TopicPartitions};
 use crate::shard::Token;
 
 impl GroupShard {

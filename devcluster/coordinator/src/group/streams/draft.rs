@@ -6,10 +6,10 @@ use std::sync::Arc;
 use kr_wire::group_records::{GroupRecord, StreamsGroupMetadataValue, TopicConfig};
 
 use super::assignor::{Candidate, SubtopologyTasks, assign};
-use super::config::StreamsSettings;
 use super::reconcile::Reconciliation;
 use super::tasks::Tasks;
 use super::{Draft, StreamsGroup, StreamsMember};
+use crate::group::config::StreamsSettings;
 use crate::group::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
 
 /// Time, configs and topics that the rules of a group depend on.

@@ -6,7 +6,6 @@
 //! Warm-up tasks exist in the protocol and the records, but are never assigned, as in Kafka 4.4.
 
 mod assignor;
-mod config;
 mod configured_topology;
 mod describe;
 mod draft;
@@ -35,7 +34,6 @@ use reconcile::TakenTasks;
 use task_offsets::TaskOffsets;
 use tasks::TaskId;
 
-pub use config::{StreamsConfig, StreamsOverrides};
 pub use request_check::topics_of;
 pub use status::MISSING_INTERNAL_TOPICS;
 

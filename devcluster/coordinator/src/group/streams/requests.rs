@@ -7,13 +7,14 @@ use kr_wire::messages::streams_group_describe_response::DescribedGroup;
 use kr_wire::messages::{GroupId, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 use kr_wire::time::Now;
 
-use super::config::StreamsSettings;
 use super::heartbeat::{Answer, heartbeat, request_shutdown};
 use super::{Draft, Streams, request_check};
+use crate::group::any_group::Group;
 use crate::group::appends::Completion;
+use crate::group::config::StreamsSettings;
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, STATIC_MEMBER_LEFT, unknown_group};
 use crate::group::request::{Caller, GroupResponse};
-use crate::group::shard::{Group, GroupShard};
+use crate::group::shard::GroupShard;
 use crate::group::timer::Timer;
 use crate::mutants::mutant;
 use crate::shard::Token;

@@ -6,7 +6,7 @@ use kr_wire::messages::ListGroupsRequest;
 
 use super::consumer::{Heartbeat, records_of};
 use super::{Commit, Join, Rig};
-use crate::group::shard::Group;
+use crate::group::any_group::Group;
 use crate::{GroupConfig, GroupRequest, GroupResponse, GroupShard, Replayed, partition_for};
 
 /// Records written by Apache Kafka 4.1.2, one per line with its partition.

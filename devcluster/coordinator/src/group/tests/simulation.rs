@@ -15,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::{Commit, Join, Rig, group_id};
-use crate::group::shard::Group;
+use crate::group::any_group::Group;
 use crate::{GroupConfig, GroupRequest, GroupResponse, GroupShard, Replayed, Token};
 
 const PARTITIONS: u8 = 6;

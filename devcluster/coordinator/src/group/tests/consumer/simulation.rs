@@ -13,7 +13,7 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::migrating::{embedded, partitions_of};
 use super::{Heartbeat, assignment, records_of};
-use crate::group::shard::Group;
+use crate::group::any_group::Group;
 use crate::group::tests::{Join, Rig};
 use crate::{GroupConfig, GroupResponse, GroupShard, Mutants, Replayed, Token};
 

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::{Heartbeat, StreamsOverrides, TOPICS, outcome_of};
-use crate::group::shard::Group;
+use crate::group::any_group::Group;
 use crate::group::tests::Rig;
 use crate::{GroupConfig, GroupResponse, GroupShard, Replayed, Token};
 

@@ -1,11 +1,15 @@
 //! Configs of the group coordinator, each with its Kafka name.
 
+mod assignor;
+mod streams;
+
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::group::cluster_metadata::GroupSettings;
-use crate::group::consumer::Assignor;
-use crate::group::streams::StreamsConfig;
+pub use assignor::Assignor;
+pub(crate) use streams::StreamsSettings;
+pub use streams::{StreamsConfig, StreamsOverrides};
 
 /// Group configs of a broker. The defaults are those of Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,6 +173,30 @@ impl ShareGroupConfig {
         let own = dynamic.groups.get(group).copied().unwrap_or_default().share;
         self.times.of_group(own, dynamic.share_assignment_interval)
     }
+}
+
+/// Configs of a group. With `None`, the broker's value applies (Kafka: `GroupConfig`).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct GroupOverrides {
+    /// `consumer.*`
+    pub consumer: GroupTimeOverrides,
+    /// `share.*`
+    pub share: GroupTimeOverrides,
+}
+
+/// Dynamic configs from the metadata log.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GroupSettings {
+    /// Group configs by group id.
+    pub groups: BTreeMap<String, GroupOverrides>,
+    /// `streams.*` configs by group id.
+    pub streams: BTreeMap<String, StreamsOverrides>,
+    /// `group.consumer.assignment.interval.ms`, if it was changed dynamically.
+    pub assignment_interval: Option<Duration>,
+    /// `group.share.assignment.interval.ms`, if it was changed while the broker runs.
+    pub share_assignment_interval: Option<Duration>,
+    /// `group.streams.assignment.interval.ms`, if it was changed dynamically.
+    pub streams_assignment_interval: Option<Duration>,
 }
 
 /// Timeouts and intervals of the consumer, share or streams protocol. `PROTOCOL` is its name. The defaults are those of

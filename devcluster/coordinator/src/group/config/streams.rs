@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::group::cluster_metadata::GroupSettings;
-use crate::group::config::{EffectiveTimes, GroupTimeOverrides, GroupTimes};
+use super::{EffectiveTimes, GroupSettings, GroupTimeOverrides, GroupTimes};
 
 /// `group.streams.*`: configs of a broker for the streams protocol (KIP-1071). The defaults are those of Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
