@@ -19,7 +19,6 @@ mod leave;
 mod member;
 mod rebalance;
 mod record;
-pub(crate) mod requests;
 mod session;
 mod sync;
 

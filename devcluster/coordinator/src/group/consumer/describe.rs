@@ -14,7 +14,7 @@ use crate::group::config::Assignor;
 
 impl ConsumerGroup {
     /// Describes the group with its members and their assignments.
-    pub(super) fn describe(
+    pub(crate) fn describe(
         &self,
         id: &GroupId,
         default_assignor: Assignor,

@@ -38,7 +38,7 @@ impl Draft {
     }
 
     /// Marks a static member as temporarily gone. It keeps its partitions until its session expires.
-    pub(super) fn leave_temporarily(&mut self, member: &ConsumerMember) {
+    pub(crate) fn leave_temporarily(&mut self, member: &ConsumerMember) {
         let mut left = member.clone();
         left.epoch = STATIC_MEMBER_LEFT;
         left.pending_revocation.clear();
@@ -51,7 +51,7 @@ impl Draft {
     }
 
     /// Deletes members. A new group epoch distributes their partitions to the other members.
-    pub(super) fn delete_members(&mut self, members: &[Arc<str>], context: &GroupContext) {
+    pub(crate) fn delete_members(&mut self, members: &[Arc<str>], context: &GroupContext) {
         members.iter().for_each(|member| self.remove_member(member));
         self.delete_unused_regexes();
         let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);
@@ -126,7 +126,7 @@ impl Draft {
 
     /// Computes a new target assignment if the group has changed since the last one and `assignment_interval` has
     /// passed.
-    pub(super) fn update_target(&mut self, context: &GroupContext) {
+    pub(crate) fn update_target(&mut self, context: &GroupContext) {
         let group = Arc::clone(&self.group);
         let interval = context.settings.times.assignment_interval;
         if !group.is_assignment_outdated() || group.must_delay_assignment(interval, context.now) {
@@ -145,7 +145,7 @@ impl Draft {
     }
 
     /// Moves a member towards its target assignment as far as possible.
-    pub(super) fn reconcile(
+    pub(crate) fn reconcile(
         &mut self,
         member_id: &str,
         subscription_changed: bool,

@@ -17,11 +17,11 @@ const RACK_FROM: i16 = 3;
 
 /// Subscription of a classic consumer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Subscription {
-    pub(super) version: i16,
-    pub(super) topics: Vec<String>,
-    pub(super) owned: Vec<TopicPartitions>,
-    pub(super) rack: Option<String>,
+pub(crate) struct Subscription {
+    pub(crate) version: i16,
+    pub(crate) topics: Vec<String>,
+    pub(crate) owned: Vec<TopicPartitions>,
+    pub(crate) rack: Option<String>,
 }
 
 /// Partitions of a topic, identified by its name.
@@ -29,14 +29,14 @@ pub(super) type TopicPartitions = (String, Vec<i32>);
 
 /// Assignment of a classic consumer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct EmbeddedAssignment {
-    pub(super) partitions: Vec<TopicPartitions>,
+pub(crate) struct EmbeddedAssignment {
+    pub(crate) partitions: Vec<TopicPartitions>,
     /// `true` if a custom assignor added its own data.
-    pub(super) has_user_data: bool,
+    pub(crate) has_user_data: bool,
 }
 
 /// Parses a subscription. Later versions only add fields, so they are parsed like the latest known one.
-pub(super) fn read_subscription(bytes: &[u8]) -> Decoded<Subscription> {
+pub(crate) fn read_subscription(bytes: &[u8]) -> Decoded<Subscription> {
     let mut reader = Reader::new(bytes, false);
     let version = reader.i16()?;
     let topics = reader.array(|reader| reader.string().map(str::to_owned))?;
@@ -50,7 +50,7 @@ pub(super) fn read_subscription(bytes: &[u8]) -> Decoded<Subscription> {
 }
 
 /// Parses an assignment. Empty input means that the member has no assignment yet.
-pub(super) fn read_assignment(bytes: &[u8]) -> Decoded<EmbeddedAssignment> {
+pub(crate) fn read_assignment(bytes: &[u8]) -> Decoded<EmbeddedAssignment> {
     if bytes.is_empty() {
         return Ok(EmbeddedAssignment::default());
     }
@@ -62,7 +62,7 @@ pub(super) fn read_assignment(bytes: &[u8]) -> Decoded<EmbeddedAssignment> {
 }
 
 /// Encodes an assignment in the version of the member's subscription. Deleted topics are omitted.
-pub(super) fn write_assignment(partitions: &Partitions, version: i16, cluster: &ClusterMetadata) -> Bytes {
+pub(crate) fn write_assignment(partitions: &Partitions, version: i16, cluster: &ClusterMetadata) -> Bytes {
     let topics: Vec<(&str, Vec<i32>)> = partitions
         .iter()
         .filter_map(|(id, partitions)| {
@@ -81,7 +81,7 @@ pub(super) fn write_assignment(partitions: &Partitions, version: i16, cluster: &
 }
 
 /// Converts topic names to topic ids. Deleted topics are omitted.
-pub(super) fn by_id(topics: &[TopicPartitions], cluster: &ClusterMetadata) -> Partitions {
+pub(crate) fn by_id(topics: &[TopicPartitions], cluster: &ClusterMetadata) -> Partitions {
     let topic = |(name, partitions): &TopicPartitions| {
         let partitions = partitions.iter().copied().map(PartitionId).collect();
         Some((cluster.topic(name)?.id, partitions))

@@ -15,14 +15,14 @@ use crate::group::modern::{JOIN, Refusal};
 use crate::group::request::Caller;
 
 /// State before a request. For a new member, this is its initial state.
-pub(super) struct Before {
-    pub(super) member: ConsumerMember,
+pub(crate) struct Before {
+    pub(crate) member: ConsumerMember,
     /// Preferred assignor of the group.
-    pub(super) assignor: Option<String>,
+    pub(crate) assignor: Option<String>,
 }
 
 /// Adds or updates a member and returns its next assignment.
-pub(super) fn heartbeat(
+pub(crate) fn heartbeat(
     draft: &mut Draft,
     request: &ConsumerGroupHeartbeatRequest,
     member_id: &Arc<str>,
@@ -93,7 +93,7 @@ fn update(member: &mut ConsumerMember, request: &ConsumerGroupHeartbeatRequest, 
 }
 
 /// Sorts topic names and removes duplicates, as records require it.
-pub(super) fn sorted<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
+pub(crate) fn sorted<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
     names.collect::<BTreeSet<_>>().into_iter().map(str::to_owned).collect()
 }
 
@@ -109,7 +109,7 @@ fn sent(assigned: &Assignment) -> SentAssignment {
 impl Draft {
     /// Writes a member if it changed. Starts a new group epoch if its subscription, the preferred assignor or the
     /// topics changed. Returns true if the subscription changed.
-    pub(super) fn subscribe(
+    pub(crate) fn subscribe(
         &mut self,
         member: &ConsumerMember,
         before: &Before,

@@ -11,19 +11,17 @@
 //! which the target assignment was computed. The *member epoch* is the assignment epoch that a member has reached.
 
 mod assignor;
-mod classic_member;
+pub(crate) mod classic_member;
 mod describe;
-mod draft;
-mod embedded_protocol;
-mod heartbeat;
-mod member;
-mod metadata_hash;
-mod migrate;
+pub(crate) mod draft;
+pub(crate) mod embedded_protocol;
+pub(crate) mod heartbeat;
+pub(crate) mod member;
+pub(crate) mod metadata_hash;
 mod reconcile;
 mod regex;
 mod replay;
-mod request_check;
-mod requests;
+pub(crate) mod request_check;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,7 +43,7 @@ pub(crate) type ConsumerMember = ModernMember<Consumer>;
 /// State that only consumer groups have.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Consumer {
-    metadata_hash: i64,
+    pub(crate) metadata_hash: i64,
     /// Topics that match the regular expressions of the members.
     regexes: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
     /// `true` if the log contains a partition metadata record, which Kafka wrote before 4.1.
@@ -73,7 +71,7 @@ impl ConsumerGroup {
     }
 
     /// Returns the names of all topics that any member subscribes to.
-    fn subscribed_topics(&self) -> BTreeSet<&str> {
+    pub(crate) fn subscribed_topics(&self) -> BTreeSet<&str> {
         self.members.values().flat_map(|member| self.subscription(member)).collect()
     }
 
@@ -94,7 +92,7 @@ impl ConsumerGroup {
 
     /// Returns the assignor that most members prefer, or `None` if no member has a preference. Like Kafka, prefers
     /// `uniform` to `range` if there are as many votes for each.
-    fn preferred_assignor(&self) -> Option<&str> {
+    pub(crate) fn preferred_assignor(&self) -> Option<&str> {
         let mut votes = BTreeMap::<&str, usize>::new();
         for name in self.members.values().filter_map(|member| member.metadata.server_assignor.as_deref()) {
             *votes.entry(name).or_default() += 1;

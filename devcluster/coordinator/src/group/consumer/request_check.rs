@@ -11,7 +11,7 @@ use crate::group::modern::{JOIN, LEAVE, Refusal, STATIC_MEMBER_LEFT};
 const MEMBER_CHOOSES_ID_FROM: i16 = 1;
 
 /// Checks that the fields of a request are consistent and that its assignor is configured.
-pub(super) fn check(
+pub(crate) fn check(
     request: &ConsumerGroupHeartbeatRequest,
     api_version: i16,
     assignors: &[Assignor],

@@ -9,7 +9,6 @@ mod draft;
 mod heartbeat;
 mod member;
 mod refusal;
-mod requests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;

@@ -1,6 +1,4 @@
-//! OffsetFetch requests for committed offsets, in both formats of the request.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! Both formats of OffsetFetch requests and responses.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::OffsetCommitValue;
@@ -10,10 +8,7 @@ use kr_wire::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartition, OffsetFetchResponsePartitions,
     OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
-use kr_wire::messages::{OffsetFetchRequest, OffsetFetchResponse, TopicName};
-
-use crate::group::any_group::Group;
-use crate::group::shard::GroupShard;
+use kr_wire::messages::{OffsetFetchRequest, OffsetFetchResponse};
 
 /// First version with several groups per request.
 const BATCHED_FROM: i16 = 8;
@@ -79,85 +74,14 @@ pub(crate) fn offset_fetch_error(
     response.with_topics(group.topics.iter().flatten().map(topic).collect())
 }
 
-impl GroupShard {
-    /// Returns the committed offsets of a group. Unknown groups and partitions have no offset, which is not an error.
-    pub(crate) fn offset_fetch(
-        &self,
-        request: &OffsetFetchRequestGroup,
-        require_stable: bool,
-    ) -> OffsetFetchResponseGroup {
-        let (member, epoch) = (request.member_id.as_deref(), request.member_epoch);
-        let checked = match self.groups.get(request.group_id.as_str()) {
-            Some(Group::Consumer(group)) => group.check_fetch(member, epoch),
-            Some(Group::Streams(group)) => group.check_fetch(member, epoch),
-            _ => Ok(()),
-        };
-        if let Err(error) = checked {
-            let refused = OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone());
-            return refused.with_error_code(error.0);
-        }
-        let topics = match &request.topics {
-            Some(topics) => self.fetch_topics(&request.group_id, topics, require_stable),
-            None => self.fetch_all(&request.group_id, require_stable),
-        };
-        OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_topics(topics)
-    }
-
-    fn fetch_topics(
-        &self,
-        group: &str,
-        topics: &[OffsetFetchRequestTopics],
-        require_stable: bool,
-    ) -> Vec<OffsetFetchResponseTopics> {
-        let open = if require_stable { self.offsets.unstable(group) } else { BTreeSet::new() };
-        let open: BTreeSet<(&str, PartitionId)> =
-            open.into_iter().map(|key| (&*key.topic, key.partition)).collect();
-        let answer = |topic: &OffsetFetchRequestTopics| {
-            let name = topic.name.as_str();
-            let partition = |at: &i32| {
-                let at = PartitionId(*at);
-                if open.contains(&(name, at)) {
-                    return unstable(at);
-                }
-                fetched(at, self.offsets.committed(group, name, at))
-            };
-            OffsetFetchResponseTopics::default()
-                .with_name(topic.name.clone())
-                .with_topic_id(topic.topic_id)
-                .with_partitions(topic.partition_indexes.iter().map(partition).collect())
-        };
-        topics.iter().map(answer).collect()
-    }
-
-    fn fetch_all(&self, group: &str, require_stable: bool) -> Vec<OffsetFetchResponseTopics> {
-        let mut topics = BTreeMap::<&str, BTreeMap<PartitionId, OffsetFetchResponsePartitions>>::new();
-        for (topic, at, committed) in self.offsets.of_group(group) {
-            topics.entry(topic).or_default().insert(at, fetched(at, Some(committed)));
-        }
-        if require_stable {
-            for key in self.offsets.unstable(group) {
-                let at = key.partition;
-                topics.entry(&key.topic).or_default().insert(at, unstable(at));
-            }
-        }
-        let answer = |(name, partitions): (&str, BTreeMap<_, _>)| {
-            OffsetFetchResponseTopics::default()
-                .with_name(TopicName(name.to_owned().into()))
-                .with_partitions(partitions.into_values().collect())
-        };
-        topics.into_iter().map(answer).collect()
-    }
-}
-
-fn fetched(at: PartitionId, committed: Option<&OffsetCommitValue>) -> OffsetFetchResponsePartitions {
+pub(crate) fn fetched(
+    at: PartitionId,
+    committed: Option<&OffsetCommitValue>,
+) -> OffsetFetchResponsePartitions {
     let metadata = committed.map(|c| c.metadata.clone()).unwrap_or_default();
     OffsetFetchResponsePartitions::default()
         .with_partition_index(at.0)
         .with_committed_offset(committed.map_or(-1, |c| c.offset.0))
         .with_committed_leader_epoch(LeaderEpoch::to_wire(committed.and_then(|c| c.leader_epoch)))
         .with_metadata(Some(metadata.into()))
-}
-
-fn unstable(at: PartitionId) -> OffsetFetchResponsePartitions {
-    fetched(at, None).with_error_code(ErrorCode::UNSTABLE_OFFSET_COMMIT.0)
 }

@@ -3,10 +3,7 @@
 //! Clients see only replicated offsets. A commit or deletion is staged until its append is replicated. Offsets that are
 //! committed in a transaction take effect when the transaction ends.
 
-mod commit;
-mod delete;
-mod expiry;
-mod fetch;
+pub(crate) mod fetch;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;

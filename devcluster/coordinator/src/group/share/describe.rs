@@ -14,7 +14,7 @@ use crate::group::request::SharePartitionsOfTopic;
 
 impl ShareGroup {
     /// Describes the group with its members and their assignments.
-    pub(super) fn describe(&self, id: &GroupId, cluster: &ClusterMetadata) -> DescribedGroup {
+    pub(crate) fn describe(&self, id: &GroupId, cluster: &ClusterMetadata) -> DescribedGroup {
         DescribedGroup::default()
             .with_group_id(id.clone())
             .with_group_state(Share::state(self).into())
@@ -25,7 +25,7 @@ impl ShareGroup {
     }
 
     /// Returns the partitions with state, without deleted topics.
-    pub(super) fn initialized_partitions(&self, cluster: &ClusterMetadata) -> Vec<SharePartitionsOfTopic> {
+    pub(crate) fn initialized_partitions(&self, cluster: &ClusterMetadata) -> Vec<SharePartitionsOfTopic> {
         let topics = self.protocol_state.state.initialized.iter().filter_map(|(id, known)| {
             let name = cluster.topic_by_id(*id)?.name.to_string();
             Some(SharePartitionsOfTopic { id: *id, name, partitions: known.partitions.clone() })

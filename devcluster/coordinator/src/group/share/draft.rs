@@ -21,7 +21,7 @@ pub(crate) type ShareDraft = Draft<Share>;
 
 impl ShareDraft {
     /// Deletes a member and starts a new group epoch.
-    pub(super) fn delete_member(&mut self, member_id: &str, cluster: &ClusterMetadata) {
+    pub(crate) fn delete_member(&mut self, member_id: &str, cluster: &ClusterMetadata) {
         self.remove_member(member_id);
         self.bump_epoch(metadata_hash(&self.group.subscribed_topics(), cluster));
         if self.group.is_empty() {
@@ -97,7 +97,7 @@ impl ShareDraft {
     }
 
     /// Changes the partitions with state, and writes them if they differ.
-    pub(super) fn change_state(&mut self, change: impl FnOnce(&mut StatePartitions)) {
+    pub(crate) fn change_state(&mut self, change: impl FnOnce(&mut StatePartitions)) {
         let mut state = self.group.protocol_state.state.clone();
         change(&mut state);
         if state != self.group.protocol_state.state {

@@ -15,7 +15,7 @@ use crate::group::modern::{JOIN, LEAVE, Refusal};
 use crate::group::request::Caller;
 
 /// Validates the fields of a request.
-pub(super) fn check(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
+pub(crate) fn check(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
     let invalid = |message: &str| Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
     let is_blank = |text: &str| text.trim().is_empty();
     if is_blank(&request.member_id) {
@@ -37,7 +37,7 @@ pub(super) fn check(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal>
 }
 
 /// Removes a member from the group.
-pub(super) fn leave(
+pub(crate) fn leave(
     draft: &mut ShareDraft,
     request: &ShareGroupHeartbeatRequest,
     cluster: &ClusterMetadata,
@@ -50,7 +50,7 @@ pub(super) fn leave(
 }
 
 /// Adds or updates a member, and returns its assignment.
-pub(super) fn heartbeat(
+pub(crate) fn heartbeat(
     draft: &mut ShareDraft,
     request: &ShareGroupHeartbeatRequest,
     caller: &Caller,

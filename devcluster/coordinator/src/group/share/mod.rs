@@ -10,21 +10,20 @@
 //!   subscribed ──► initializing ──(state is created)──► initialized ──► assigned
 //! ```
 
-mod alter_offsets;
 mod assignor;
-mod calls;
-mod delete_state;
+pub(crate) mod calls;
 mod describe;
-mod draft;
-mod heartbeat;
+pub(crate) mod draft;
+pub(crate) mod heartbeat;
 mod replay;
-mod requests;
 mod state_partitions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::{PartitionId, TopicId};
 
+use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+use crate::group::consumer::Partitions;
 use crate::group::modern::{ModernGroup, ModernMember};
 use state_partitions::StatePartitions;
 
@@ -42,7 +41,7 @@ pub(crate) type ShareMember = ModernMember<Share>;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Share {
     metadata_hash: i64,
-    state: StatePartitions,
+    pub(crate) state: StatePartitions,
     /// Version of the cluster metadata that the subscriptions were last checked against. Not recorded.
     compared_metadata: Option<i64>,
 }
@@ -73,5 +72,31 @@ impl ShareGroup {
             .iter()
             .filter(|(_, topic)| subscribed.contains(topic.name.as_str()));
         ready.any(|(id, topic)| assigned.get(id) != Some(&topic.partitions))
+    }
+
+    /// Returns the partitions of a topic that have state, or whose state could not be deleted earlier.
+    pub(crate) fn state_of(&self, topic: &TopicMetadata) -> Option<BTreeSet<PartitionId>> {
+        let mut partitions: BTreeSet<PartitionId> = self
+            .protocol_state
+            .state
+            .initialized
+            .get(&topic.id)
+            .into_iter()
+            .flat_map(|t| &t.partitions)
+            .copied()
+            .collect();
+        if partitions.is_empty() && self.protocol_state.state.deleting.contains_key(&topic.id) {
+            partitions = (0..topic.partition_count()).map(PartitionId).collect();
+        }
+        (!partitions.is_empty()).then_some(partitions)
+    }
+
+    /// Returns every partition of an existing topic that can have state.
+    pub(crate) fn all_state(&self, cluster: &ClusterMetadata) -> Partitions {
+        let state = &self.protocol_state.state;
+        let topics: BTreeSet<&TopicId> =
+            state.initializing.keys().chain(state.initialized.keys()).chain(state.deleting.keys()).collect();
+        let known = topics.into_iter().filter_map(|id| cluster.topic_by_id(*id));
+        known.map(|topic| (topic.id, (0..topic.partition_count()).map(PartitionId).collect())).collect()
     }
 }

@@ -9,9 +9,9 @@ use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
 
 /// Partitions and name of a topic.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct NamedPartitions {
-    pub(super) name: String,
-    pub(super) partitions: BTreeSet<PartitionId>,
+pub(crate) struct NamedPartitions {
+    pub(crate) name: String,
+    pub(crate) partitions: BTreeSet<PartitionId>,
 }
 
 /// Partitions by topic id.
@@ -20,10 +20,10 @@ pub(super) type Topics = BTreeMap<TopicId, NamedPartitions>;
 /// Partitions with state at the share coordinators, or whose state is being created or deleted.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct StatePartitions {
-    pub(super) initializing: Topics,
-    pub(super) initialized: Topics,
+    pub(crate) initializing: Topics,
+    pub(crate) initialized: Topics,
     /// Names of the topics whose state is being deleted.
-    pub(super) deleting: BTreeMap<TopicId, String>,
+    pub(crate) deleting: BTreeMap<TopicId, String>,
 }
 
 impl StatePartitions {
@@ -37,7 +37,7 @@ impl StatePartitions {
     }
 
     /// Adds partitions whose state is being created.
-    pub(super) fn initialize(&mut self, topic: TopicId, name: &str, partitions: BTreeSet<PartitionId>) {
+    pub(crate) fn initialize(&mut self, topic: TopicId, name: &str, partitions: BTreeSet<PartitionId>) {
         if !partitions.is_empty() {
             self.deleting.remove(&topic);
             add(&mut self.initializing, topic, name, partitions);
@@ -45,14 +45,14 @@ impl StatePartitions {
     }
 
     /// Marks partitions as initialized.
-    pub(super) fn initialized(&mut self, topic: TopicId, partitions: &BTreeSet<PartitionId>) {
+    pub(crate) fn initialized(&mut self, topic: TopicId, partitions: &BTreeSet<PartitionId>) {
         if let Some(name) = self.no_longer_initializing(topic, partitions) {
             add(&mut self.initialized, topic, &name, partitions.clone());
         }
     }
 
     /// Removes partitions whose state is no longer being created. Returns the name of the topic.
-    pub(super) fn no_longer_initializing(
+    pub(crate) fn no_longer_initializing(
         &mut self,
         topic: TopicId,
         partitions: &BTreeSet<PartitionId>,
@@ -67,7 +67,7 @@ impl StatePartitions {
     }
 
     /// Marks a topic whose state is being deleted.
-    pub(super) fn delete(&mut self, topic: TopicId) {
+    pub(crate) fn delete(&mut self, topic: TopicId) {
         let initializing = self.initializing.remove(&topic);
         if let Some(known) = self.initialized.remove(&topic).or(initializing) {
             self.deleting.insert(topic, known.name);

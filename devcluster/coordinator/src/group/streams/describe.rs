@@ -21,7 +21,7 @@ const ASSIGNOR: &str = "sticky";
 
 impl StreamsGroup {
     /// Describes the group with its topology, its members and their tasks.
-    pub(super) fn describe(&self, id: &GroupId) -> DescribedGroup {
+    pub(crate) fn describe(&self, id: &GroupId) -> DescribedGroup {
         DescribedGroup::default()
             .with_group_id(id.clone())
             .with_group_state(Streams::state(self).into())

@@ -17,7 +17,7 @@ pub(crate) type GroupContext = modern::GroupContext<StreamsSettings>;
 
 impl Draft {
     /// Marks a static member as temporarily absent. It keeps its tasks until its session expires.
-    pub(super) fn leave_temporarily(&mut self, member: &StreamsMember) {
+    pub(crate) fn leave_temporarily(&mut self, member: &StreamsMember) {
         let mut left = member.clone();
         left.epoch = STATIC_MEMBER_LEFT;
         left.pending_revocation = Default::default();
@@ -27,7 +27,7 @@ impl Draft {
     }
 
     /// Deletes a member. The others get its tasks with the next assignment.
-    pub(super) fn delete_member(&mut self, member_id: &str) {
+    pub(crate) fn delete_member(&mut self, member_id: &str) {
         self.remove_member(member_id);
         self.bump_epoch(|_| {});
         if self.group.is_empty() {
@@ -49,7 +49,7 @@ impl Draft {
     }
 
     /// Computes a new target assignment if the group has changed since the last one. Returns `false` if that must wait.
-    pub(super) fn update_target(&mut self, context: &GroupContext) -> bool {
+    pub(crate) fn update_target(&mut self, context: &GroupContext) -> bool {
         if !self.group.is_assignment_outdated() {
             return true;
         }

@@ -31,10 +31,10 @@ const TASK_OFFSET_INTERVAL_MS: i32 = 60_000;
 const ACCEPTABLE_RECOVERY_LAG: i64 = 10_000;
 
 /// Response to a heartbeat, and the internal topics that the broker must create.
-pub(super) type Answer = (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>);
+pub(crate) type Answer = (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>);
 
 /// Adds or updates a member, and returns its next assignment.
-pub(super) fn heartbeat(
+pub(crate) fn heartbeat(
     draft: &mut Draft,
     request: &StreamsGroupHeartbeatRequest,
     caller: &Caller,
@@ -211,7 +211,7 @@ fn update_epoch(
 }
 
 /// Remembers the first member that requested the shutdown of the application.
-pub(super) fn request_shutdown(draft: &mut Draft, member_id: &Arc<str>) {
+pub(crate) fn request_shutdown(draft: &mut Draft, member_id: &Arc<str>) {
     let unrecorded = &mut Arc::make_mut(&mut draft.group).protocol_state.unrecorded;
     unrecorded.shutdown_requested_by.get_or_insert_with(|| Arc::clone(member_id));
 }

@@ -10,13 +10,12 @@ mod configured_topology;
 mod describe;
 mod draft;
 mod endpoints;
-mod heartbeat;
+pub(crate) mod heartbeat;
 mod member;
 mod partition_counts;
 mod reconcile;
 mod replay;
-mod request_check;
-mod requests;
+pub(crate) mod request_check;
 mod status;
 mod task_offsets;
 mod tasks;
@@ -76,7 +75,7 @@ impl StreamsGroup {
     }
 
     /// Topology with the topics of the cluster, if it was compared with them.
-    fn configured(&self) -> Option<&Arc<ConfiguredTopology>> {
+    pub(crate) fn configured(&self) -> Option<&Arc<ConfiguredTopology>> {
         self.protocol_state.unrecorded.configured.as_ref().map(|(_, configured)| configured)
     }
 

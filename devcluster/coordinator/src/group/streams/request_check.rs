@@ -13,7 +13,7 @@ fn invalid(message: impl Into<String>) -> Result<(), Refusal> {
 }
 
 /// Checks the fields of a request against each other.
-pub(super) fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
+pub(crate) fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
     let is_blank = |text: &str| text.trim().is_empty();
     let has_regex = |subtopology: &Subtopology| !subtopology.source_topic_regex.is_empty();
     if request.topology.as_ref().is_some_and(|topology| topology.subtopologies.iter().any(has_regex)) {

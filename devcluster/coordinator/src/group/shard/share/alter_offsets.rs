@@ -15,13 +15,13 @@ use kr_wire::messages::alter_share_group_offsets_response::{
 use kr_wire::messages::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse};
 use kr_wire::time::Now;
 
-use super::calls::{Purpose, ShareCall, ShareStateResults, by_topic, request};
-use super::{Share, ShareDraft};
 use crate::group::appends::Completion;
 use crate::group::cluster_metadata::TopicMetadata;
 use crate::group::modern::Refusal;
 use crate::group::request::GroupResponse;
 use crate::group::shard::GroupShard;
+use crate::group::share::calls::{Purpose, ShareCall, ShareStateResults, by_topic, request};
+use crate::group::share::{Share, ShareDraft};
 use crate::shard::Token;
 use crate::share::state::{ShareStateAction, ShareStateRequest};
 

@@ -9,9 +9,9 @@ use kr_wire::messages::offset_delete_response::{OffsetDeleteResponsePartition, O
 use kr_wire::messages::{GroupId, OffsetDeleteRequest, OffsetDeleteResponse};
 use kr_wire::time::Now;
 
-use super::OffsetKey;
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
+use crate::group::offsets::OffsetKey;
 use crate::group::request::GroupResponse;
 use crate::group::shard::{GroupShard, TopicPartitions};
 use crate::shard::Token;

@@ -1,5 +1,18 @@
 //! Coordinator of the groups in one `__consumer_offsets` partition: public interface and dispatch of requests and
-//! timers. Other files contain the rules.
+//! timers. The other files of this folder have the handlers, which find a group and apply the rules of its
+//! protocol.
+
+mod changes;
+mod classic;
+mod consumer;
+pub(crate) mod forced_rebalance;
+mod inspect;
+mod load;
+mod modern;
+mod offsets;
+mod settle;
+mod share;
+mod streams;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,13 +25,13 @@ use kr_wire::time::{Mono, Now};
 
 use crate::group::any_group::Group;
 use crate::group::appends::Settled;
-use crate::group::changes::Changes;
-use crate::group::classic::{self, ClassicGroup, Waiter};
+use crate::group::classic::{ClassicGroup, Waiter, describe_unknown};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::config::GroupConfig;
 use crate::group::effects::{Effects, Output};
 use crate::group::offsets::Offsets;
 use crate::group::request::{Caller, GroupRequest, GroupResponse};
+use crate::group::shard::changes::Changes;
 use crate::group::share::ShareCalls;
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Lifecycle, Token};
@@ -118,7 +131,7 @@ impl GroupShard {
             GroupRequest::List(request) => GroupResponse::List(Ok(self.list(&request))),
             GroupRequest::Describe(id) => GroupResponse::Describe(match self.groups.get(id.as_str()) {
                 Some(Group::Classic(group)) => group.describe(),
-                _ => classic::describe_unknown(id, api_version),
+                _ => describe_unknown(id, api_version),
             }),
             GroupRequest::ConsumerDescribe(id) => {
                 GroupResponse::ConsumerDescribe(self.describe_consumer_group(&id))

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use kr_wire::group_records::OffsetCommitValue;
 use kr_wire::time::Now;
 
-use super::OffsetKey;
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::classic::Phase;
+use crate::group::offsets::OffsetKey;
 use crate::group::shard::GroupShard;
 
 /// Start of the retention time of an offset.

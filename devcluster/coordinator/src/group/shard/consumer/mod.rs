@@ -1,5 +1,8 @@
 //! Handlers for requests and member timeouts of consumer groups.
 
+mod classic_member;
+mod migrate;
+
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -8,11 +11,11 @@ use kr_wire::messages::consumer_group_describe_response::DescribedGroup;
 use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, GroupId};
 use kr_wire::time::Now;
 
-use super::draft::{Draft, GroupContext};
-use super::{Consumer, heartbeat, request_check};
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::config::ConsumerSettings;
+use crate::group::consumer::draft::{Draft, GroupContext};
+use crate::group::consumer::{Consumer, heartbeat, request_check};
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, STATIC_MEMBER_LEFT, unknown_group};
 use crate::group::request::{Caller, GroupResponse};
 use crate::group::shard::GroupShard;

@@ -7,14 +7,14 @@ use kr_wire::messages::streams_group_describe_response::DescribedGroup;
 use kr_wire::messages::{GroupId, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 use kr_wire::time::Now;
 
-use super::heartbeat::{Answer, heartbeat, request_shutdown};
-use super::{Draft, Streams, request_check};
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::config::StreamsSettings;
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, STATIC_MEMBER_LEFT, unknown_group};
 use crate::group::request::{Caller, GroupResponse};
 use crate::group::shard::GroupShard;
+use crate::group::streams::heartbeat::{Answer, heartbeat, request_shutdown};
+use crate::group::streams::{Draft, Streams, request_check};
 use crate::group::timer::Timer;
 use crate::mutants::mutant;
 use crate::shard::Token;
@@ -96,7 +96,7 @@ impl GroupShard {
 
     /// Removes a member whose session or rebalance timeout expired.
     pub(crate) fn remove_expired_streams_member(&mut self, id: &Arc<str>, member: &Arc<str>, now: Now) {
-        let Some(mut draft) = self.draft_for_expired(id, member) else { return };
+        let Some(mut draft) = self.draft_for_expired::<Streams>(id, member) else { return };
         draft.delete_member(member);
         self.write_draft(draft, Completion::Nothing, now);
     }

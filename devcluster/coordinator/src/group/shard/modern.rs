@@ -6,8 +6,8 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
-use super::{Draft, GroupContext, Refusal};
 use crate::group::any_group::{Group, GroupProtocol};
+use crate::group::modern::{Draft, GroupContext, Refusal};
 use crate::group::shard::GroupShard;
 use crate::group::timer::Timer;
 

@@ -10,11 +10,11 @@ use kr_wire::messages::OffsetCommitRequest;
 use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kr_wire::time::Now;
 
-use super::OffsetKey;
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::classic::{ClassicGroup, Phase};
 use crate::group::modern::Committer;
+use crate::group::offsets::OffsetKey;
 use crate::group::request::{GroupResponse, offset_commit_error};
 use crate::group::shard::GroupShard;
 use crate::mutants::mutant;

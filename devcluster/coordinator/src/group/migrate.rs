@@ -6,72 +6,25 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::{ClassicMemberMetadata, ClassicProtocol, ConsumerGroupMemberMetadataValue};
 use kr_wire::primitives::DecodeError;
-use kr_wire::time::Now;
 
-use super::draft::{Draft, GroupContext};
-use super::embedded_protocol::{by_id, read_assignment, read_subscription, write_assignment};
-use super::heartbeat::sorted;
-use super::member::{Partitions, with_epoch};
-use super::metadata_hash::metadata_hash;
-use super::{ConsumerGroup, ConsumerMember};
-use crate::group::any_group::Group;
-use crate::group::classic::{self, ClassicGroup, Member, Protocol, Waiting};
+use crate::group::classic::{ClassicGroup, Member, Protocol, Waiting};
 use crate::group::cluster_metadata::ClusterMetadata;
-use crate::group::modern::{MemberState, Refusal};
-use crate::group::shard::GroupShard;
-
-impl GroupShard {
-    /// Converts a classic group with members to a consumer group, if that is allowed.
-    pub(super) fn upgrade(&mut self, id: &Arc<str>, now: Now) -> Result<Draft, Refusal> {
-        let refuse = |why: &str| {
-            let message = format!("classic group {id} cannot become a consumer group: {why}");
-            Err(Refusal::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
-        };
-        let Some(Group::Classic(group)) = self.groups.get_mut(id) else { return refuse("it does not exist") };
-        let config = &self.fx.config.consumer;
-        if !config.migration.allows_upgrade() {
-            return refuse("group.consumer.migration.policy does not allow it");
-        }
-        if !group.members_are_consumers() {
-            return refuse("its members are not consumers");
-        }
-        if group.members().count() > config.max_size {
-            return refuse("it has more members than group.consumer.max.size");
-        }
-        let upgraded = match converted(group, &self.cluster) {
-            Ok(Some(upgraded)) => upgraded,
-            Ok(None) => return refuse("its assignor keeps data that would be lost"),
-            Err(_) => return refuse("a member's subscription or assignment cannot be read"),
-        };
-        // Members that wait for the classic rebalance rejoin and then find a consumer group.
-        group.refuse_all(ErrorCode::REBALANCE_IN_PROGRESS, &mut self.fx);
-        for member in group.members() {
-            self.fx.start_session(id, &member.id, member.session_timeout, now.mono);
-        }
-        let mut draft = Draft::new(id.clone(), Arc::new(ConsumerGroup::default()));
-        draft.records.push(classic::deletion(id));
-        draft.write_group(&upgraded);
-        Ok(draft)
-    }
-
-    /// Returns true if the group can become a classic group after these members are removed. This requires that all
-    /// others use the classic protocol.
-    pub(super) fn can_downgrade_without(&self, group: &ConsumerGroup, removed: &[Arc<str>]) -> bool {
-        let rest: Vec<_> = group.members().filter(|member| !removed.contains(&member.id)).collect();
-        !rest.is_empty()
-            && rest.iter().all(|member| member.is_classic())
-            && rest.len() <= self.fx.config.max_size
-            && self.fx.config.consumer.migration.allows_downgrade()
-    }
-}
+use crate::group::consumer::draft::{Draft, GroupContext};
+use crate::group::consumer::embedded_protocol::{
+    by_id, read_assignment, read_subscription, write_assignment,
+};
+use crate::group::consumer::heartbeat::sorted;
+use crate::group::consumer::member::{Partitions, with_epoch};
+use crate::group::consumer::metadata_hash::metadata_hash;
+use crate::group::consumer::{ConsumerGroup, ConsumerMember};
+use crate::group::modern::MemberState;
 
 impl Draft {
     /// Converts the group to a classic group without the removed members. The others keep their target assignment until
     /// the next rebalance.
-    pub(super) fn downgrade(&mut self, removed: &[Arc<str>], rebalances: bool, context: &GroupContext) {
+    pub(crate) fn downgrade(&mut self, removed: &[Arc<str>], rebalances: bool, context: &GroupContext) {
         let group = Arc::clone(&self.group);
         let rest = group.members().filter(|member| !removed.contains(&member.id));
         let mut classic = ClassicGroup::stable(
@@ -93,7 +46,10 @@ impl Draft {
 
 /// Converts a classic group to a consumer group. Members keep their current assignment. Returns `None` if a custom
 /// assignor stored its own data in the assignments, because it would be lost.
-fn converted(group: &ClassicGroup, cluster: &ClusterMetadata) -> Result<Option<ConsumerGroup>, DecodeError> {
+pub(crate) fn converted(
+    group: &ClassicGroup,
+    cluster: &ClusterMetadata,
+) -> Result<Option<ConsumerGroup>, DecodeError> {
     let epoch = group.generation();
     let mut upgraded = ConsumerGroup { epoch, assignment_epoch: epoch, ..ConsumerGroup::default() };
     for member in group.members() {

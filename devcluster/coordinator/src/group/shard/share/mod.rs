@@ -1,19 +1,23 @@
 //! Entry points of the share protocol: requests and timeouts of members.
 
+mod alter_offsets;
+mod calls;
+mod delete_state;
+
 use std::sync::Arc;
 
 use kr_wire::messages::share_group_describe_response::DescribedGroup;
 use kr_wire::messages::{GroupId, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 use kr_wire::time::Now;
 
-use super::draft::ShareDraft;
-use super::{Share, heartbeat};
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
 use crate::group::config::EffectiveTimes;
 use crate::group::modern::{JOIN, LEAVE, ModernProtocol, Refusal, unknown_group};
 use crate::group::request::{Caller, GroupResponse, SharePartitionsOfTopic};
 use crate::group::shard::{GroupShard, TopicPartitions};
+use crate::group::share::draft::ShareDraft;
+use crate::group::share::{Share, heartbeat};
 use crate::shard::Token;
 
 impl GroupShard {
@@ -67,7 +71,7 @@ impl GroupShard {
 
     /// Removes a member whose session has expired.
     pub(crate) fn remove_expired_share_member(&mut self, id: &Arc<str>, member: &Arc<str>, now: Now) {
-        let Some(mut draft) = self.draft_for_expired(id, member) else { return };
+        let Some(mut draft) = self.draft_for_expired::<Share>(id, member) else { return };
         draft.delete_member(member, &self.cluster);
         self.write_draft(draft, Completion::Nothing, now);
     }

@@ -5,19 +5,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
 use kr_wire::messages::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse, TopicName};
 use kr_wire::time::Now;
 
-use super::calls::{Purpose, ShareCall, ShareStateResults, by_topic, request};
-use super::{Share, ShareGroup};
 use crate::group::appends::Completion;
-use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+use crate::group::cluster_metadata::TopicMetadata;
 use crate::group::consumer::Partitions;
 use crate::group::request::GroupResponse;
 use crate::group::shard::GroupShard;
+use crate::group::share::Share;
+use crate::group::share::calls::{Purpose, ShareCall, ShareStateResults, by_topic, request};
 use crate::shard::Token;
 use crate::share::state::{ShareStateAction, ShareStateRequest};
 
@@ -97,34 +96,6 @@ impl GroupShard {
         let Some(mut draft) = self.draft::<Share>(id) else { return self.complete_now(reply, now) };
         draft.change_state(|state| state.deleting.retain(|topic, _| !deleted.contains(topic)));
         self.write_draft(draft, reply, now);
-    }
-}
-
-impl ShareGroup {
-    /// Returns the partitions of a topic that have state, or whose state could not be deleted earlier.
-    fn state_of(&self, topic: &TopicMetadata) -> Option<BTreeSet<PartitionId>> {
-        let mut partitions: BTreeSet<PartitionId> = self
-            .protocol_state
-            .state
-            .initialized
-            .get(&topic.id)
-            .into_iter()
-            .flat_map(|t| &t.partitions)
-            .copied()
-            .collect();
-        if partitions.is_empty() && self.protocol_state.state.deleting.contains_key(&topic.id) {
-            partitions = (0..topic.partition_count()).map(PartitionId).collect();
-        }
-        (!partitions.is_empty()).then_some(partitions)
-    }
-
-    /// Returns every partition of an existing topic that can have state.
-    fn all_state(&self, cluster: &ClusterMetadata) -> Partitions {
-        let state = &self.protocol_state.state;
-        let topics: BTreeSet<&TopicId> =
-            state.initializing.keys().chain(state.initialized.keys()).chain(state.deleting.keys()).collect();
-        let known = topics.into_iter().filter_map(|id| cluster.topic_by_id(*id));
-        known.map(|topic| (topic.id, (0..topic.partition_count()).map(PartitionId).collect())).collect()
     }
 }
 
