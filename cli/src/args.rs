@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use clap::{ArgAction, ArgMatches, Args};
 use kr_client::options::tunnel;
-
-use crate::spans::parse_duration;
+use kr_text::duration::parse_duration;
 
 /// Heading of the options that every command accepts.
 pub(crate) const GLOBAL: &str = "Global options";

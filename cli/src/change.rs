@@ -15,16 +15,15 @@
 //! permitted ([`kr_client::safety`]).
 //!
 //! A dry run fails where the real run is known to fail. This module checks the limits of the context, the support of
-//! the requests and the rights on the cluster. Commands check the rights on topics and groups with [`denied`].
-
-pub mod denied;
-
-use std::collections::BTreeSet;
+//! the requests and the rights on the cluster. Commands check the rights on topics and groups with [`kr_ops::denied`].
 
 use jiff::Timestamp;
-use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
-use kr_client::safety::{Guard, Operation};
+use kr_client::journal::{ChangeEnd, Outcome};
+use kr_client::safety::Guard;
 use kr_client::undo::UndoData;
+use kr_ops::change::{Plan, Risk};
+use kr_ops::error::Kind;
+use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
 use kr_text::causes::with_causes;
 
@@ -32,71 +31,9 @@ use crate::args::ChangeArgs;
 use crate::cluster_identity::cluster_identity;
 use crate::confirm::{Question, confirm_for};
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind};
-use crate::output::{Failure, Item, Report};
-
-/// Risk of a change. It decides whether the user has to confirm.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Risk {
-    /// Only adds something; never asks.
-    Routine,
-    /// Changes behaviour and can be undone; asks in a terminal.
-    Careful,
-    /// Loses data or affects resources in use; asks in a terminal, and requires `--yes` without one.
-    Lossy,
-}
-
-/// Planned change.
-#[derive(Debug)]
-pub struct Plan<'a> {
-    /// Verb and object: `delete 2 topics`.
-    pub action: String,
-    /// Operations of the requests that will be sent.
-    pub operations: &'a [Operation],
-    /// Risk, which determines whether the user must confirm.
-    pub risk: Risk,
-    /// Consequences for the user, one line each: objects, counts, affected clients.
-    pub effects: Vec<String>,
-    /// Names of the changed objects.
-    pub targets: Vec<String>,
-    /// Number of changed partitions, for commands that change them one by one. `max_blast` limits it like the targets.
-    pub partitions: usize,
-}
-
-impl<T> Report<T> {
-    /// Adds the errors among the results of a change to the failures, and removes their items. `target_of` returns the
-    /// target that an item belongs to.
-    pub fn record<K: Ord + ToString>(
-        &mut self,
-        results: impl IntoIterator<Item = (K, Result<(), kr_client::Error>)>,
-        target_of: impl Fn(&T) -> K,
-    ) {
-        let mut failed = BTreeSet::new();
-        for (target, result) in results {
-            if let Err(error) = result {
-                self.failures.push(Failure::of(target.to_string(), &error));
-                failed.insert(target);
-            }
-        }
-        self.items.retain(|item| !failed.contains(&target_of(item)));
-    }
-}
-
-/// Maximum number of warnings of one kind.
-const WARNINGS_MAX: usize = 10;
-
-/// Prints warnings of one kind about a planned change. Unlike the effects of a plan, they also appear in dry runs and
-/// with `--yes`.
-pub fn warn(context: &mut Context, warnings: impl IntoIterator<Item = String>) {
-    let mut warnings = warnings.into_iter();
-    for warning in warnings.by_ref().take(WARNINGS_MAX) {
-        context.warn(&format!("warning: {warning}"));
-    }
-    let more = warnings.count();
-    if more > 0 {
-        context.warn(&format!("warning: and {more} more of this kind"));
-    }
-}
+use crate::context::open_change::open_journal_entry;
+use crate::error::{CliError, Exit};
+use crate::output::Item;
 
 /// Added to errors that leave open whether the cluster made the change.
 const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
@@ -195,38 +132,6 @@ pub async fn undo_change<T>(
         failure.hint = Some(UNKNOWN_OUTCOME.to_owned());
     }
     sent.map(|_| true).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
-}
-
-/// Records the undo data of a completed part. It is kept if a later part fails or is interrupted.
-pub fn record_completed_part(context: &mut Context, undo: UndoData) {
-    if let Some(entry) = context.open_change.as_mut().filter(|_| !undo.is_empty()) {
-        entry.so_far = Some(match entry.so_far.take() {
-            Some(before) => before.and(undo),
-            None => undo,
-        });
-    }
-}
-
-/// Writes to the journal how to undo everything that was sent or is about to be sent. This remains if the process is
-/// killed, so the undo must accept parts that were never made.
-pub fn record_intent(context: &mut Context, undo: UndoData) {
-    let Some(mut entry) = context.open_change.take() else { return };
-    let at = Timestamp::now().to_string();
-    let provisional =
-        ChangeEnd { at, outcome: Outcome::Unknown, failures: Vec::new(), undo: Some(undo.clone()) };
-    if let Err(error) = entry.journal.end(&entry.id, provisional) {
-        cannot_write(context, &entry.journal, &error);
-    }
-    entry.so_far = Some(undo);
-    context.open_change = Some(entry);
-}
-
-/// Records in the journal that a change was interrupted, with the undo data of its completed parts.
-pub fn record_interruption(context: &mut Context, why: &CliError) {
-    let Some(mut entry) = context.open_change.take() else { return };
-    let (at, failures) = (Timestamp::now().to_string(), vec![with_causes(why)]);
-    let ended = ChangeEnd { at, outcome: Outcome::Unknown, failures, undo: entry.so_far.take() };
-    entry.close(context, ended, None);
 }
 
 /// Makes a change that consists of one request for one target, which `row` describes.
@@ -373,64 +278,4 @@ fn ask_if_required(
         }
         _ => confirm_for(registry, context, &question, change.confirm.yes && !is_protected),
     }
-}
-
-/// Open entry in the journal.
-pub(crate) struct JournalEntry {
-    journal: Journal,
-    id: String,
-    /// Undo data of the completed parts.
-    so_far: Option<UndoData>,
-}
-
-/// Writes the start of a change to the journal. If that fails, there is only a warning, because in an emergency the
-/// change is more important than the journal.
-fn open_journal_entry(
-    context: &mut Context,
-    plan: &Plan<'_>,
-    cluster_id: Option<String>,
-) -> Option<JournalEntry> {
-    let journal = context.journal()?;
-    let begun = ChangeStart {
-        at: Timestamp::now().to_string(),
-        user: context.environment.var("USER").or(context.environment.var("USERNAME")).map(str::to_owned),
-        context: context.config.context_name().map(str::to_owned),
-        bootstrap: context.config.bootstrap.value.clone(),
-        cluster_id,
-        action: plan.action.clone(),
-        operations: plan.operations.iter().map(|operation| operation.name().to_owned()).collect(),
-        targets: plan.targets.clone(),
-    };
-    match journal.begin(begun) {
-        Ok(id) => Some(JournalEntry { journal, id, so_far: None }),
-        Err(error) => {
-            cannot_write(context, &journal, &error);
-            None
-        }
-    }
-}
-
-impl JournalEntry {
-    /// Writes the end of a change, and tells the user what can be restored.
-    fn close(self, context: &mut Context, mut ended: ChangeEnd, undone: Option<&str>) {
-        let Self { journal, id, .. } = self;
-        ended.undo = ended.undo.filter(|undo| !undo.is_empty() && ended.outcome != Outcome::Failed);
-        let restores = ended.undo.as_ref().map(UndoData::restores);
-        let noted = journal.end(&id, ended).and_then(|()| match undone {
-            Some(undone) => journal.undone(undone, &id),
-            None => Ok(()),
-        });
-        match (noted, restores) {
-            (Err(error), _) => cannot_write(context, &journal, &error),
-            (Ok(()), Some(restores)) if context.io.is_interactive() => {
-                context.note(&format!("{restores} with `kr undo apply {id}`"));
-            }
-            (Ok(()), _) => {}
-        }
-    }
-}
-
-fn cannot_write(context: &mut Context, journal: &Journal, error: &std::io::Error) {
-    let file = journal.file().display();
-    context.warn(&format!("warning: cannot write the journal {file}: {error}"));
 }

@@ -5,8 +5,10 @@
 
 use std::time::Instant;
 
+use kr_ops::error::Kind;
+
 use crate::context::Context;
-use crate::error::{CliError, Kind};
+use crate::error::{CliError, unanswered};
 use crate::output::escape::escape;
 
 /// Confirmation request for a change.
@@ -74,7 +76,7 @@ pub fn confirm_for(
     };
     // The time for the answer does not count towards the time limit of the command.
     context.deadline.extend(asked.elapsed());
-    match agreed.map_err(CliError::unanswered)? {
+    match agreed.map_err(unanswered)? {
         true => Ok(()),
         false => Err(refused("not confirmed")),
     }

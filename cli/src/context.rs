@@ -1,6 +1,8 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+mod events;
+pub(crate) mod open_change;
 mod quota_warning;
 
 use std::collections::BTreeSet;
@@ -12,21 +14,24 @@ use kr_client::options::{Deadline, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
 use kr_migrate::source::properties::Properties;
+use kr_ops::error::Kind;
+use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
 
+use self::open_change::JournalEntry;
 use crate::args::GlobalArgs;
-use crate::change::JournalEntry;
 use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
 use crate::environment::Environment;
-use crate::error::{CliError, Exit, Kind};
+use crate::error::{CliError, Exit};
 use crate::hint;
 use crate::io::Io;
 use crate::output::escape::escape;
 use crate::output::items::AnyReport;
 use crate::output::metrics::Metrics;
 use crate::output::render::{self, Destination};
-use crate::output::{Failure, Format, Incomplete, Item, Report, ViewOptions};
+use crate::output::{Format, Incomplete, Item, ViewOptions};
+use crate::progress::Progress;
 
 /// Environment of a command.
 pub struct Context {
@@ -50,6 +55,8 @@ pub struct Context {
     pub(crate) deadline: Deadline,
     /// Change in progress.
     pub(crate) open_change: Option<JournalEntry>,
+    /// Progress of the running step of an operation.
+    step_progress: Option<Progress>,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
     /// Listener that warns when brokers throttle the client.
@@ -85,6 +92,7 @@ impl Context {
             has_shown: false,
             deadline: Deadline::default(),
             open_change: None,
+            step_progress: None,
             unknown: Vec::new(),
             last_incomplete: Vec::new(),
             previous_messages: BTreeSet::new(),
@@ -310,8 +318,8 @@ impl Context {
 
     /// Prints a report in the format that the user selected. Failures are also printed to standard error and determine the exit code.
     pub fn show<T: Item>(&mut self, report: &Report<T>) -> Result<Exit, CliError> {
-        self.show_contents(report.contents(), None)?;
-        Ok(report.exit())
+        self.show_contents(AnyReport::of(report), None)?;
+        Ok(Exit::of(report))
     }
 
     /// Like [`Context::show`], but prints the metrics instead of the items for `-o prometheus`.
@@ -328,8 +336,8 @@ impl Context {
                 "-o prometheus does not work with --columns, --sort-by or --no-headers",
             ));
         }
-        self.show_contents(report.contents(), wants_metrics.then(metrics))?;
-        Ok(report.exit())
+        self.show_contents(AnyReport::of(report), wants_metrics.then(metrics))?;
+        Ok(Exit::of(report))
     }
 
     fn show_contents(&mut self, report: AnyReport<'_>, metrics: Option<Metrics>) -> Result<(), CliError> {
@@ -374,6 +382,7 @@ impl Context {
 
     /// Prints the gaps that neither a report nor the error of the command has named, and starts a new list.
     pub(crate) fn end_command(&mut self, error: Option<&CliError>) {
+        self.end_step_progress();
         self.collect_incomplete();
         let is_silent = |error: &CliError| matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
         self.incomplete
@@ -431,6 +440,17 @@ impl Context {
         }
         if !self.previous_messages.contains(line) {
             self.io.print_stderr(&escape(&hint::with_options(line, &hint::cluster_options(&self.global))));
+        }
+    }
+
+    /// Starts to show the progress of an operation on `total` bytes. The label is short, such as `moving replicas`.
+    pub fn start_progress(&self, total: u64, label: &str) -> Progress {
+        Progress::bytes(&self.io, self.global.quiet, total, label)
+    }
+
+    fn end_step_progress(&mut self) {
+        if let Some(progress) = self.step_progress.take() {
+            progress.finish();
         }
     }
 

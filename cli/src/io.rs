@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal, Read, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::ask::{AnswerSource, Terminal};
-use crate::error::CliError;
+use crate::error::{CliError, stdout_error};
 
 /// Maximum length of a password on standard input.
 const PASSWORD_MAX_BYTES: usize = 64 * 1024;
@@ -118,15 +118,15 @@ impl Io {
         read.map_err(|error| CliError::usage("cannot read standard input").caused_by(error))
     }
 
-    /// Writes data to stdout. A closed pipe is reported as [`crate::error::Kind::ClosedPipe`], which ends the command
+    /// Writes data to stdout. A closed pipe is reported as [`kr_ops::error::Kind::ClosedPipe`], which ends the command
     /// without a message.
     pub fn print(&mut self, text: impl AsRef<[u8]>) -> Result<(), CliError> {
-        self.stdout.write_all(text.as_ref()).map_err(CliError::stdout)
+        self.stdout.write_all(text.as_ref()).map_err(stdout_error)
     }
 
     /// Flushes the buffer of stdout.
     pub fn flush(&mut self) -> Result<(), CliError> {
-        self.stdout.flush().map_err(CliError::stdout)
+        self.stdout.flush().map_err(stdout_error)
     }
 
     /// Writes a line to stderr. Errors are ignored.

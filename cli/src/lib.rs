@@ -26,32 +26,31 @@ pub mod progress;
 pub mod schemas;
 mod severity;
 mod signals;
-pub mod sizes;
-pub mod spans;
 mod suggest;
 pub mod tree;
 pub mod vocabulary;
 mod watch;
-
-use kr_text::spelling;
 
 use std::ffi::OsString;
 use std::num::ParseIntError;
 
 use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use kr_text::zone;
+use kr_ops::error::Kind;
+use kr_ops::report::Failure;
+use kr_text::local_time::show_exact_time;
+use kr_text::{spelling, zone};
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
-
-pub use environment::Environment;
-pub use error::{CliError, Exit};
-pub use io::Io;
 
 use commands::Command;
 use config::Config;
 use context::Context;
-use output::{Failure, ViewOptions};
+use output::ViewOptions;
+
+pub use environment::Environment;
+pub use error::{CliError, Exit};
+pub use io::Io;
 
 /// Runs one command until it ends. All its output has been written when this function returns.
 pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, mut io: Io) -> Exit {
@@ -115,7 +114,7 @@ pub(crate) fn carry_out(command: Command, matches: &ArgMatches, mut context: Con
 fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
     let (command, _) = args::innermost(matches);
     let is_json = context.view.format == output::Format::Json;
-    let is_silent = matches!(error.kind, error::Kind::ClosedPipe | error::Kind::Interrupted);
+    let is_silent = matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
     if let Some(kind) = schemas::kind_of(&command).filter(|_| is_json && !is_silent)
         && let Ok(document) = output::json::failed(
             kind,
@@ -145,7 +144,7 @@ struct LogTime;
 
 impl FormatTime for LogTime {
     fn format_time(&self, writer: &mut Writer<'_>) -> std::fmt::Result {
-        writer.write_str(&spans::show_exact_time(jiff::Timestamp::now().as_millisecond()))
+        writer.write_str(&show_exact_time(jiff::Timestamp::now().as_millisecond()))
     }
 }
 

@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 use indicatif::{HumanBytes, HumanDuration, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kr_text::escape::escape;
 
-use crate::context::Context;
 use crate::io::Io;
 
 /// Interval between progress lines without a terminal.
@@ -39,11 +38,11 @@ enum ProgressOutput {
 
 impl Progress {
     /// Starts the progress of an operation on `total` bytes. The label is short, such as `moving replicas`.
-    pub fn bytes(context: &Context, total: u64, label: &str) -> Self {
+    pub fn bytes(io: &Io, is_quiet: bool, total: u64, label: &str) -> Self {
         let label = escape(label).into_owned();
-        let form = if context.global.quiet {
+        let form = if is_quiet {
             ProgressOutput::Silent
-        } else if context.io.stderr_is_terminal {
+        } else if io.stderr_is_terminal {
             ProgressOutput::Bar(bar(total, &label))
         } else {
             let now = Instant::now();

@@ -8,11 +8,12 @@
 //!
 //! The schemas describe the whole document and allow additional fields, because fields can be added within a version.
 
+use kr_ops::report::Failure;
 use schemars::Schema;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
-use crate::output::{Failure, Incomplete, Item};
+use crate::output::{Incomplete, Item};
 
 /// Registered item type with a public JSON format.
 pub struct PublishedItem {

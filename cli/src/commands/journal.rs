@@ -2,9 +2,9 @@
 
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
+use kr_text::local_time::show_rfc3339;
 
 use crate::commands::prelude::*;
-use crate::spans::show_rfc3339;
 
 /// Arguments of `kr journal`.
 #[derive(Debug, Args)]

@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Command};
 use clap_mangen::Man;
+use kr_ops::error::Kind;
 
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind};
+use crate::error::{CliError, Exit};
 use crate::tree;
 
 const EXAMPLES: &str = "\

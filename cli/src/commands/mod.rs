@@ -49,11 +49,12 @@ use std::time::Duration;
 
 use clap::{Parser, Subcommand};
 use kr_client::options::Deadline;
+use kr_ops::error::Kind;
 
 use crate::args::GlobalArgs;
-use crate::change;
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind};
+use crate::context::open_change::record_interruption;
+use crate::error::{CliError, Exit};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -221,7 +222,7 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
             CliError::new(Kind::Unreachable, message).hint("allow more time with --timeout")
         }
     };
-    change::record_interruption(context, &broken_off);
+    record_interruption(context, &broken_off);
     Err(broken_off)
 }
 

@@ -21,13 +21,13 @@ use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
 use kr_monitor::why;
+use kr_text::list::comma_separated;
+use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{NodeId, PartitionId};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
-use crate::spans::show_rfc3339;
 
 /// Examples in the help text.
 pub const EXAMPLES: &str = "Examples:

@@ -8,13 +8,14 @@ use std::time::Duration;
 
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
+use kr_ops::report::Failure;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::context::Context;
-use crate::output::{Failure, Format};
+use crate::output::Format;
 
 /// Maximum time to wait for one broker.
 const NODE_WAIT: Duration = Duration::from_secs(2);

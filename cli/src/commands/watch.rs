@@ -18,6 +18,8 @@ use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::{self, PollOptions};
 use kr_monitor::requests::Purpose;
 use kr_monitor::snapshot::{Observation, Source, UnknownReason};
+use kr_text::duration::parse_duration;
+use kr_text::local_time::show_exact_time;
 use kr_wire::ids::{NodeId, PartitionId};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -26,7 +28,6 @@ use tokio::time::Instant;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
-use crate::spans::{parse_duration, show_exact_time};
 
 const HELP: &str = "Examples:
   kr watch

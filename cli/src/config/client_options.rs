@@ -2,12 +2,13 @@
 
 use kr_client::Options;
 use kr_client::options::{OptionsError, Secret, properties, registry};
+use kr_ops::error::Kind;
 
 use super::paths::PathBase;
 use super::providers::{self, Providers};
 use super::{Config, MissingCluster, Property, SecretResolver, property_file, split};
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 impl Config {
     /// Returns the options for the client, with secrets resolved, and warnings about settings that are ignored.

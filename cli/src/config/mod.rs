@@ -43,11 +43,12 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
+use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 
 use crate::args::GlobalArgs;
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 use crate::spelling;
 
 pub use secrets::SecretResolver;

@@ -7,10 +7,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use kr_ops::error::Kind;
+
 use super::secrets;
 use super::store::Store;
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Name of the file.
 pub const FILE: &str = ".kr.toml";

@@ -7,10 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use kr_ops::error::Kind;
 use kr_text::file::{self, NotText};
 use kr_text::properties;
 
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Maximum size of the file of a client.
 const MAX_BYTES: u64 = 4 * 1024 * 1024;

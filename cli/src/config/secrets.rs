@@ -19,15 +19,17 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::secret::{HIDDEN, redact};
 use kr_client::options::{jaas, properties};
-pub use kr_client::private_file::{ExistingFile, open_private, write_private};
+use kr_ops::error::Kind;
 use kr_text::{document, file};
 use serde_json::Value;
 
 use super::paths::PathBase;
 use super::{property_file, providers};
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::{CliError, unanswered};
 use crate::io::Io;
+
+pub use kr_client::private_file::{ExistingFile, open_private, write_private};
 
 /// Reference to a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,7 +171,7 @@ impl SecretResolver<'_> {
         match &mut self.io {
             Some(io) if io.is_interactive() => {
                 let answer = io.ask.secret(question);
-                answer.map(Some).map_err(CliError::unanswered)
+                answer.map(Some).map_err(unanswered)
             }
             _ => Ok(None),
         }

@@ -8,11 +8,12 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
+use kr_ops::error::Kind;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::{Safety, secrets};
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Value of `managed_by` for contexts of development clusters.
 const DEV: &str = "kr dev";

@@ -3,11 +3,12 @@
 use kr_client::Options;
 use kr_client::options::Tunnel;
 use kr_client::options::tunnel::{self, PROXY_COMMAND, PROXY_URL};
+use kr_ops::error::Kind;
 
 use super::client_options::set_property;
 use super::{Config, Property, SecretResolver, SourcedValue, ValueSource};
 use crate::args::{GlobalArgs, TunnelOption};
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Returns the properties that `--address-map`, `--proxy` and `--proxy-command` set. They are validated here, so that
 /// `kr context add` stores no invalid value.

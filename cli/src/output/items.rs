@@ -3,12 +3,13 @@
 //! All code that formats items works with the trait [`AnyItems`]. Only its few methods are compiled for each item type,
 //! which keeps the program small and reduces build time.
 
+use kr_ops::report::{Failure, Report};
 use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use serde::ser::{Error as _, Serialize, Serializer};
 use serde_json::Value;
 
-use super::{Failure, Incomplete, Item, Page, Report};
+use super::{Incomplete, Item, Page};
 
 /// List of items of any type.
 pub(crate) trait AnyItems {
@@ -73,14 +74,14 @@ pub(crate) struct AnyReport<'a> {
     pub(crate) incomplete: &'a [Incomplete],
 }
 
-impl<T: Item> Report<T> {
-    /// Returns the report independent of the type of its items.
-    pub(crate) fn contents(&self) -> AnyReport<'_> {
-        AnyReport {
+impl<'a> AnyReport<'a> {
+    /// Returns a report independent of the type of its items.
+    pub(crate) fn of<T: Item>(report: &'a Report<T>) -> Self {
+        Self {
             kind: T::KIND,
-            items: &self.items,
-            failures: &self.failures,
-            applied: self.applied,
+            items: &report.items,
+            failures: &report.failures,
+            applied: report.applied,
             incomplete: &[],
         }
     }

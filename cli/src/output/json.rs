@@ -3,12 +3,13 @@
 //! Numbers are not formatted, unknown values are null, and characters that could manipulate a terminal are written as
 //! `\u` escapes: parsers see the same document, and it is safe to display.
 
+use kr_ops::report::Failure;
 use serde::Serialize;
 
-pub use kr_text::json::{line, pretty};
-
+use super::Incomplete;
 use super::items::AnyReport;
-use super::{Failure, Incomplete};
+
+pub use kr_text::json::{line, pretty};
 
 /// Outer object of the document, which contains the items of a report.
 #[derive(Serialize)]

@@ -263,7 +263,9 @@ mod tests {
     use serde::Serialize;
 
     use super::super::options::SortOrder;
-    use super::super::{Cell, Item, Report, Table};
+    use kr_ops::report::Report;
+
+    use super::super::{Cell, Item, Table};
     use super::*;
 
     #[derive(Debug, Serialize, JsonSchema)]
@@ -304,7 +306,7 @@ mod tests {
     fn shown(format: Format, view: &ViewOptions) -> Result<String, CliError> {
         let rows = vec![row("b", Some(10)), row("gpj\u{202e}exe", None), row("a", Some(9))];
         let view = ViewOptions { format, ..view.clone() };
-        let bytes = render(Report::of(rows).contents(), &view, Destination::default())?;
+        let bytes = render(AnyReport::of(&Report::of(rows)), &view, Destination::default())?;
         Ok(String::from_utf8(bytes).unwrap())
     }
 
@@ -337,7 +339,7 @@ mod tests {
         let view = ViewOptions { format: Format::Csv, ..view(&["name", "lag"], None) };
         let report = Report::of(vec![row("=1+1", Some(-1))]);
         assert_eq!(
-            render(report.contents(), &view, Destination::default()).unwrap(),
+            render(AnyReport::of(&report), &view, Destination::default()).unwrap(),
             b"name,lag\n'=1+1,-1\n"
         );
     }
@@ -345,7 +347,7 @@ mod tests {
     #[test]
     fn empty_list_has_column_headings() {
         let bytes = render(
-            Report::<Row>::of(Vec::new()).contents(),
+            AnyReport::of(&Report::<Row>::of(Vec::new())),
             &ViewOptions { format: Format::Csv, ..ViewOptions::default() },
             Destination::default(),
         );
@@ -415,7 +417,7 @@ mod tests {
             (Format::Csv, "available fields: name, lag, replicas, internal, hidden_note"),
         ] {
             let error = shown(format, &view(&["size"], None)).unwrap_err();
-            assert_eq!((error.kind, error.hints.join("")), (crate::error::Kind::Usage, hint.to_owned()));
+            assert_eq!((error.kind, error.hints.join("")), (kr_ops::error::Kind::Usage, hint.to_owned()));
         }
     }
 
@@ -427,7 +429,7 @@ mod tests {
         assert_eq!(found("$.items[?@.lag == 9].name").unwrap(), "a\n");
         assert_eq!(found("{.items[1].name}").unwrap(), "gpj\\u{202e}exe\n");
         assert_eq!(found("$.items[0].replicas").unwrap(), "[1,2]\n");
-        assert_eq!(found("$.items[").unwrap_err().kind, crate::error::Kind::Usage);
+        assert_eq!(found("$.items[").unwrap_err().kind, kr_ops::error::Kind::Usage);
     }
 
     #[test]
@@ -440,7 +442,7 @@ mod tests {
             made("{% if lag %}{{ replicas }} {{ replicas|length }}{% endif %}").unwrap(),
             "[1,2] 2\n[1,2] 2\n"
         );
-        assert_eq!(made("{{ nope }}").unwrap_err().kind, crate::error::Kind::Usage);
+        assert_eq!(made("{{ nope }}").unwrap_err().kind, kr_ops::error::Kind::Usage);
     }
 
     #[test]

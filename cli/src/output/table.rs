@@ -12,13 +12,13 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
+use kr_text::list::comma_separated;
 use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
 
 use super::TextStyle;
 use super::escape::escape;
 use super::options::normal;
-use super::page::comma_separated;
 
 /// Maximum number of lines of a row on a terminal.
 const ROW_MAX_LINES: usize = 4;

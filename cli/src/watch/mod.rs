@@ -13,16 +13,17 @@ use std::time::Duration;
 
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use jiff::Timestamp;
+use kr_ops::error::Kind;
+use kr_text::duration::parse_duration;
+use kr_text::local_time::show_time;
 
 use crate::args::innermost;
 use crate::commands::{self, Cli};
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind, report};
+use crate::error::{CliError, Exit, report};
 use crate::io::CapturedOutput;
 use crate::output::Format;
 use crate::output::options::HEADING;
-use crate::spans::{parse_duration, show_time};
-
 use events::PreviousItems;
 use frame::Screen;
 use stream::ReplayableInput;

@@ -7,7 +7,8 @@
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
 //! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
-//! text. [`causes`] joins the messages of an error. Nothing here is specific to Kafka.
+//! text. [`local_time`] shows times in that zone, and [`list`] joins values with commas.
+//! [`causes`] joins the messages of an error. Nothing here is specific to Kafka.
 
 pub mod causes;
 pub mod count;
@@ -16,6 +17,8 @@ pub mod duration;
 pub mod escape;
 pub mod file;
 pub mod json;
+pub mod list;
+pub mod local_time;
 mod named_enum;
 pub mod names;
 pub mod nesting;

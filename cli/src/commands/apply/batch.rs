@@ -9,12 +9,12 @@ use kr_client::admin::{
     ScramMechanism,
 };
 use kr_client::undo::{AclEntry, ConfigsBefore, QuotaBefore, TopicBefore, UndoData};
+use kr_ops::denied;
 use kr_ops::manifest::plan::{Change, Stage};
 use kr_ops::manifest::{Mechanism, Object, Topic};
 use kr_wire::ids::NodeId;
 
 use super::passwords::Passwords;
-use crate::change::denied;
 use crate::commands::config::key_change::restoring;
 use crate::commands::prelude::*;
 use crate::commands::reassign::run::undo_data;

@@ -17,6 +17,7 @@ use std::path::PathBuf;
 use kr_client::undo::UndoData;
 use kr_ops::manifest::plan::{Change, ChangePlan, Difference, PlanOptions, Stage};
 use kr_ops::manifest::{Loaded, Object, Section};
+use kr_ops::observer::warn_each;
 
 use self::files::{SectionArgs, load_sections, located};
 use self::passwords::Passwords;
@@ -209,7 +210,7 @@ async fn carry_out(
     review::review(&client, changes, loaded, &mut plan, context).await?;
     let losses = review::deleted_topics(&client, changes).await?;
     if args.change.dry_run {
-        change::warn(context, losses.iter().cloned());
+        warn_each(context, losses.iter().cloned());
     }
     plan.effects.extend(losses);
     let report = Report::of(changes.iter().map(ApplyRow::from).collect());

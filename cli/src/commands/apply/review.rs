@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{Acl, ConfigTarget};
 use kr_ops::manifest::plan::{Action, Change, ChangePlan, Impossible, Stage};
 use kr_ops::manifest::{Loaded, Object};
+use kr_ops::observer::warn_each;
 
 use super::batch::{batches, config_edits};
 use super::send::failures_of;
@@ -68,8 +69,8 @@ pub async fn review(
     {
         plan.risk = Risk::Lossy;
     }
-    change::warn(context, stages.iter().filter_map(|stage| warning(*stage)).map(str::to_owned));
-    change::warn(context, changes.iter().filter_map(unlikely_name).collect::<BTreeSet<_>>());
+    warn_each(context, stages.iter().filter_map(|stage| warning(*stage)).map(str::to_owned));
+    warn_each(context, changes.iter().filter_map(unlikely_name).collect::<BTreeSet<_>>());
     if !added.is_empty() {
         warn_of_mistakes(&added, knows_subnets(client).await?, context);
     }

@@ -15,6 +15,7 @@ use super::passwords::Passwords;
 use super::replicas;
 use crate::commands::prelude::*;
 use crate::commands::reassign::plan_cluster::describe_cluster;
+use crate::context::open_change::record_intent;
 
 /// Result of sending a plan.
 #[derive(Default)]
@@ -49,10 +50,7 @@ pub async fn send<'a>(
             batch.moves = replicas::moves(batch.changes, &describe_cluster(client, context).await?)?;
         }
         if let Some(part) = batch.undo(&BTreeSet::new()) {
-            change::record_intent(
-                context,
-                UndoData::Parts { parts: [sent.undo.clone(), vec![part]].concat() },
-            );
+            record_intent(context, UndoData::Parts { parts: [sent.undo.clone(), vec![part]].concat() });
         }
         let rejected = batch.send(client, passwords).await?;
         let failed: BTreeSet<Object> = rejected.iter().map(|(object, _)| object.clone()).collect();

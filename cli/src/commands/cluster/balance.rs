@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use kr_text::size::human_bytes;
+
 use crate::commands::broker::loads;
 use crate::commands::prelude::*;
-use crate::sizes::human_bytes;
 
 /// Arguments of `kr cluster balance`.
 #[derive(Debug, Args)]

@@ -12,6 +12,7 @@ use kr_client::admin::{
     AlteredConfigs, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
 };
 use kr_client::undo::{ConfigsBefore, UndoData};
+use kr_ops::observer::warn_each;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
 
@@ -20,6 +21,7 @@ use super::key_change::{KeyChange, add_fallback, lacks_fallback};
 use super::warnings;
 use crate::commands::prelude::*;
 use crate::commands::reassign::throttle::{DIRECTORY_RATE, RATES};
+use crate::context::open_change::record_completed_part;
 
 /// Values with the values that would apply without them.
 const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation: false, keys: None };
@@ -62,7 +64,7 @@ pub async fn run<R: ConfigChangeRow>(
         let plan = plan::<R>(&report.items, &operations, risk);
         let is_made = change::carry_out(context, &plan, change, &mut report, async |context, report| {
             drop_failed::<R>(client.alter_configs(&pending, false).await?, report);
-            change::record_completed_part(context, undo(&report.items));
+            record_completed_part(context, undo(&report.items));
             read_back(&client, report, context).await;
             Ok(None)
         })
@@ -124,7 +126,7 @@ async fn add_expected_effects<R: ConfigChangeRow>(
             report.items.push(change);
         }
     }
-    change::warn(context, unknown);
+    warn_each(context, unknown);
     Ok(())
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_client::health::MinIsr;
+use kr_ops::observer::warn_each;
 
 use super::key_change::KeyChange;
 use crate::commands::prelude::*;
@@ -26,7 +27,7 @@ pub async fn review(client: &Client, changes: &[KeyChange], context: &mut Contex
         [one] => format!("{key} of {one}: {loss}"),
         many => format!("{key} of {}: {loss}", counted(many.len(), "resource")),
     };
-    change::warn(context, losses.into_iter().map(warning));
+    warn_each(context, losses.into_iter().map(warning));
     warn_of_min_isr(&new_min_isr(client, changes).await, caps_min_isr(client).await, context);
     risk
 }
@@ -44,7 +45,7 @@ fn warn_of_min_isr(topics: &[(Topic, i32)], is_capped: bool, context: &mut Conte
             rejected_writes(&format!("{}-{}", topic.name, p.id), p.replicas.len(), p.isr.len(), min_isr)
         })
     });
-    change::warn(context, rejecting);
+    warn_each(context, rejecting);
 }
 
 /// Returns the topics that get a new `min.insync.replicas`, as their own config or as the default of the brokers. Topics

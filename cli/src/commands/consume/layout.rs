@@ -40,11 +40,10 @@ pub fn record_layout(
     writer.map(RecordLayout::Format).map_err(|why| CliError::usage(format!("-f {text}: {why}")))
 }
 
-impl From<OutputError> for CliError {
-    fn from(error: OutputError) -> Self {
-        match error {
-            OutputError::Batch(error) => error.into(),
-            OutputError::Json(error) => Self::json(error),
-        }
+/// Converts an error of the record output.
+pub(super) fn output_error(error: OutputError) -> CliError {
+    match error {
+        OutputError::Batch(error) => error.into(),
+        OutputError::Json(error) => CliError::json(error),
     }
 }

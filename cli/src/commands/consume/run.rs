@@ -15,6 +15,7 @@ use kr_schema::SchemaId;
 use kr_text::causes::with_causes;
 use kr_wire::ids::Offset;
 
+use super::layout::output_error;
 use super::notices;
 use super::partitions::PartitionSelection;
 use crate::commands::prelude::*;
@@ -197,7 +198,7 @@ impl Run {
     pub fn exit(&self) -> Exit {
         match self.lost {
             None => Exit::DONE,
-            Some(kind) if self.output.count() == 0 => kind.exit(),
+            Some(kind) if self.output.count() == 0 => Exit::from(kind),
             Some(_) => Exit::FAILED,
         }
     }
@@ -407,7 +408,7 @@ impl Run {
                         Duration::ZERO
                     }
                     Err(OutputError::Batch(error)) => return self.lose_rest(chunk, &error, context),
-                    Err(error) => return Err(error.into()),
+                    Err(error) => return Err(output_error(error)),
                 };
                 self.flush(context)?;
             }
@@ -447,7 +448,7 @@ impl Run {
                 self.flush(context)?;
                 tokio::time::sleep(pause).await;
             }
-            self.output.append(&record, LogMarks::default())?;
+            self.output.append(&record, LogMarks::default()).map_err(output_error)?;
         }
         self.flush(context)?;
         Ok(self.output.is_complete())

@@ -15,6 +15,7 @@ use kr_text::shell::operand;
 use kr_wire::ids::Offset;
 
 use super::ConsumeArgs;
+use super::layout::output_error;
 use super::run::{EndReason, Run};
 use crate::commands::prelude::*;
 use crate::signals;
@@ -183,7 +184,7 @@ async fn append_records(
         for record in batch.open()?.records() {
             let record = record?;
             run.load_schemas(&record, context).await?;
-            run.output.append(&record, LogMarks::default())?;
+            run.output.append(&record, LogMarks::default()).map_err(output_error)?;
             *last = Some(record.offset);
             if run.output.is_complete() {
                 return Ok(());

@@ -6,8 +6,7 @@
 use jiff::Timestamp;
 use kr_client::StartAt;
 use kr_records::log_position::{LogPosition, PositionError};
-
-use crate::spans::parse_time;
+use kr_text::local_time::parse_time;
 
 /// Error in a position.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

@@ -16,6 +16,7 @@ use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
 use crate::config::secrets::{self, SecretReference};
 use crate::config::{Color, Store};
+use crate::error::unanswered;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -283,7 +284,7 @@ fn password(
                 .hint("use --sasl-password-stdin"));
         }
         let answer = context.io.ask.secret("password");
-        answer.map_err(CliError::unanswered)?
+        answer.map_err(unanswered)?
     } else {
         return Ok(None);
     };

@@ -2,6 +2,7 @@
 
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
+use crate::error::unanswered;
 
 /// Arguments of `kr context remove`.
 #[derive(Debug, Args)]
@@ -28,7 +29,7 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     if context.io.is_interactive() && !args.confirm.yes {
         let question = format!("remove {names} from {}?", file.display());
         let agreed = context.io.ask.agree(&question);
-        if !agreed.map_err(CliError::unanswered)? {
+        if !agreed.map_err(unanswered)? {
             return Err(CliError::new(Kind::Refused, "removed nothing: not confirmed"));
         }
     }

@@ -3,6 +3,7 @@
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
 use crate::config::project;
+use crate::error::unanswered;
 
 /// Arguments of `kr context trust`.
 #[derive(Debug, Args)]
@@ -36,7 +37,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
             context.warn(&format!("  {line}"));
         }
         let agreed = context.io.ask.agree(&format!("accept {file}?"));
-        if !agreed.map_err(CliError::unanswered)? {
+        if !agreed.map_err(unanswered)? {
             return Err(CliError::new(Kind::Refused, format!("did not accept {file}: not confirmed")));
         }
     }

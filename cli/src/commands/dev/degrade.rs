@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use kr_devcluster::{DiskFault, Fault};
+use kr_text::duration::parse_with_unit;
 
 use super::clusters::{WhichArgs, remote_error, running};
 use super::process::{self, ForArgs, TARGET_HELP};
 use super::status::show_end;
 use crate::commands::prelude::*;
-use crate::spans::parse_with_unit;
 
 const SLOW_EXAMPLES: &str = "Examples:
   kr dev slow @follower:orders-0 --delay 50ms

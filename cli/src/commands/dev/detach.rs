@@ -11,6 +11,7 @@ use std::time::Instant;
 
 use kr_devcluster::{ClusterDir, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout};
 use kr_interchange::Snapshots;
+use kr_ops::error::Kind;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -21,7 +22,7 @@ use super::launch::{Launch, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind};
+use crate::error::{CliError, Exit};
 use crate::output::json;
 
 /// Maximum size of the supervisor's message.
@@ -140,12 +141,12 @@ fn failed(error: &CliError) -> SupervisorMessage {
     if let Some(source) = &error.source {
         message = format!("{message}: {source}");
     }
-    SupervisorMessage::Failed { exit: error.kind.exit().0, message, hints: error.hints.clone() }
+    SupervisorMessage::Failed { exit: Exit::from(error.kind).0, message, hints: error.hints.clone() }
 }
 
 /// Returns the error kind with this exit code.
 fn kind_of(exit: u8) -> Kind {
     let kinds =
         [Kind::Usage, Kind::Condition, Kind::Unreachable, Kind::Denied, Kind::Refused, Kind::Interrupted];
-    kinds.into_iter().find(|kind| kind.exit().0 == exit).unwrap_or(Kind::Failed)
+    kinds.into_iter().find(|kind| Exit::from(*kind).0 == exit).unwrap_or(Kind::Failed)
 }

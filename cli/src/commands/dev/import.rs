@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kr_devcluster::Spec;
 use kr_interchange::Import;
+use kr_text::duration::parse_duration;
 
 use super::clusters::{NameArgs, remove_leftovers, root};
 use super::security_args::SecurityArgs;
@@ -13,7 +14,6 @@ use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_prope
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
-use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "\
 Examples:

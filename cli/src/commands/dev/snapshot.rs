@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kr_devcluster::{ClusterDir, State, admin_options, is_valid_name};
 use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
+use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
 use super::clusters::{NameArgs, WhichArgs, cluster_directory, existing, remote, remote_error, root};
@@ -15,7 +16,6 @@ use super::up::{self, UpArgs};
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
 use crate::confirm::{Question, confirm};
-use crate::spans::show_time;
 
 /// Maximum time to look for groups with members before a snapshot.
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);

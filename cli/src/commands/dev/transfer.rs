@@ -29,7 +29,7 @@ pub(super) async fn with_progress<T: Send + 'static>(
             () = tokio::time::sleep(UPDATE_INTERVAL) => {
                 let (done, total) = transfer.bytes();
                 if total > 0 {
-                    let progress = progress.get_or_insert_with(|| Progress::bytes(context, total, "copying"));
+                    let progress = progress.get_or_insert_with(|| context.start_progress(total, "copying"));
                     progress.set(done, &mut context.io);
                 }
             }

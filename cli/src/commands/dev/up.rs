@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State};
+use kr_text::duration::parse_duration;
 
 use super::cluster_file::FileArgs;
 use super::clusters::{
@@ -21,7 +22,6 @@ use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
 use crate::config::register_dev_context;
 use crate::output::json;
-use crate::spans::parse_duration;
 
 /// Arguments of `kr dev up`.
 #[derive(Clone, Debug, Default, Args)]

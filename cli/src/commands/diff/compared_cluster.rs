@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
 use kr_client::{Client, Error, ErrorCode, Route};
+use kr_ops::report::{Failure, successes};
 
 use super::Section;
 use crate::commands::config::entity::name_of;
 use crate::commands::config::get::own_source;
 use crate::commands::topic::health::hidden_failure;
-use crate::output::{Failure, successes};
 
 /// Value with its origin.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 //! `kr apply --prune`, and those that it cannot make.
 
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, plan};
+use kr_ops::observer::warn_each;
 
 use super::{DiffArgs, DifferenceRow, Section};
 use crate::commands::apply::files::load_sections;
@@ -31,7 +32,7 @@ pub(super) async fn compare(
     let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
     note_omissions(&plan, context);
-    change::warn(context, review::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
+    warn_each(context, review::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
     let impossible = plan.impossible.iter().map(|impossible| &impossible.change);
     let mut changes: Vec<&Change> = plan.changes.iter().chain(&plan.unpruned).chain(impossible).collect();
     let is_config = |change: &Change| matches!(change, Change::SetConfig { .. });

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_text::count::counted;
+use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
-use crate::sizes::human_bytes;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[

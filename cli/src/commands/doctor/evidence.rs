@@ -14,6 +14,8 @@ use kr_client::health::{
 };
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
+use kr_ops::error::Kind;
+use kr_ops::report::Failure;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -21,8 +23,7 @@ use tokio::time::timeout;
 use super::gaps::{Data, Gaps};
 use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::unconfirmed::{self, no_answer_within};
-use crate::error::{CliError, Kind};
-use crate::output::Failure;
+use crate::error::CliError;
 
 /// Maximum time to wait for nodes that may be down.
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);

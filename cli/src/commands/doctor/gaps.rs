@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_ops::report::Failure;
+
 use super::finding::Check;
-use crate::output::Failure;
 
 /// Kind of data that checks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,12 +6,12 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::Cause;
 use kr_text::count::counted;
+use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
-use crate::output::page::comma_separated;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[

@@ -114,7 +114,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("error: and {} more", more.len()));
     }
     let items = if is_empty { Vec::new() } else { vec![()] };
-    Ok(Report { items, failures, applied: None }.exit())
+    Ok(Exit::of(&Report { items, failures, applied: None }))
 }
 
 /// Reads the objects in a scope.

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use kr_client::admin::{GroupDescription, GroupType};
 use kr_client::{Client, ErrorCode};
+use kr_ops::error::Kind;
+use kr_ops::report::Failure;
 use tokio::time::Instant;
-
-use crate::error::Kind;
-use crate::output::Failure;
 
 /// Interval between checks while waiting for a group.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::CommittedOffset;
+use kr_text::duration::parse_duration;
 
 use super::changeable;
 use super::reset::apply::{self, Words};
@@ -14,7 +15,6 @@ use super::reset::offsets_of_other;
 use super::reset::plan::RequestedPosition;
 use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
-use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "\
 Examples:

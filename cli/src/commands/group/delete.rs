@@ -6,13 +6,13 @@ use std::time::Duration;
 use kr_client::admin::{AclOperation, GroupType, Listing, Offsets};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
+use kr_ops::denied;
+use kr_text::duration::parse_duration;
 
 use super::changeable;
 use super::reset::{apply, changes};
 use super::select::GroupSelection;
-use crate::change::denied;
 use crate::commands::prelude::*;
-use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "\
 Examples:

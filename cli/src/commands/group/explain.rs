@@ -11,6 +11,8 @@ use kr_client::health::{
     GroupEvidence, GroupFinding, GroupObservation, RecordLookup, needs_third_observation,
 };
 use kr_client::{Client, Error};
+use kr_ops::report::{Failure, Report, successes};
+use kr_text::duration::parse_duration;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -20,9 +22,8 @@ use super::select::GroupSelection;
 use crate::commands::unconfirmed;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::output::{Failure, Item, Page, Report, successes};
+use crate::output::{Item, Page};
 use crate::schemas::published;
-use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -140,5 +140,5 @@ fn write_lines(
         context.warn("hint: for a spreadsheet, use -o csv, which marks such names as text");
     }
     context.print_failures(failures);
-    Ok(Report::<ExportedOffsetRow> { failures: failures.to_vec(), ..Report::default() }.exit())
+    Ok(Exit::of(&Report::<ExportedOffsetRow> { failures: failures.to_vec(), ..Report::default() }))
 }

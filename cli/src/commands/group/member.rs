@@ -3,8 +3,8 @@
 
 use kr_client::admin::{AclOperation, GroupDescription, GroupMember, GroupType, MemberName};
 use kr_client::{Error, ErrorCode};
+use kr_ops::denied;
 
-use crate::change::denied;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{AclOperation, GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
+use kr_ops::denied;
 
 use super::changeable::ChangeableGroup;
 use super::reset::apply::offset_before;
 use super::reset::{TopicArgs, changes};
-use crate::change::denied;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

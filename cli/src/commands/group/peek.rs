@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use kr_records::json as record_json;
+use kr_text::local_time::show_time;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
-use crate::spans;
-use kr_records::json as record_json;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -72,7 +72,7 @@ impl Item for NextRecordRow {
             (false, true) => Cell::text("done"),
             (false, false) => Cell::text("-"),
         }),
-        ("TIME", |row| Cell::text_or_dash(row.timestamp.map(spans::show_time))),
+        ("TIME", |row| Cell::text_or_dash(row.timestamp.map(show_time))),
         ("KEY", |row| data_cell(row.key.as_ref())),
         ("VALUE", |row| data_cell(row.value.as_ref())),
     ];

@@ -1,9 +1,10 @@
 //! `kr logdir describe`: lists the replicas in log directories with size and lag.
 
+use kr_text::size::human_bytes;
+
 use super::{describe_directories, failures};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
-use crate::sizes::human_bytes;
 
 /// Arguments of `kr logdir describe`.
 #[derive(Debug, Args)]

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{LogDir, LogDirs};
 use kr_text::causes::with_causes;
+use kr_text::size::human_bytes;
 
 use super::{describe_directories, failures};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
-use crate::sizes::human_bytes;
 
 /// Arguments of `kr logdir list`.
 #[derive(Debug, Args)]

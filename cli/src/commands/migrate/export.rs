@@ -12,6 +12,7 @@ use kr_migrate::source::dump::Dump;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::config::secrets::{ExistingFile, open_private};
+use crate::error::stdout_error;
 
 const EXAMPLES: &str = "Examples:
   kr migrate export --zookeeper zk1:2181,zk2:2181/kafka --out kafka.json.gz
@@ -41,7 +42,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let dump = Dump { taken_ms: Timestamp::now().as_millisecond(), ..args.source.tree(context).await? };
     match &args.out {
         None => {
-            dump.write(&mut context.io.stdout).map_err(CliError::stdout)?;
+            dump.write(&mut context.io.stdout).map_err(stdout_error)?;
             context.io.flush()?;
         }
         Some(path) => {

@@ -20,6 +20,7 @@ mod plan;
 mod post;
 mod properties;
 mod recovery;
+mod rehearsal_error;
 mod rehearse;
 mod report;
 mod rollback;

@@ -8,6 +8,7 @@ use clap::builder::RangedU64ValueParser;
 use kr_rehearsal::recovery::{Killed, Options, TestCluster, measure};
 use kr_rehearsal::{Distribution, FIRST_PORT};
 
+use super::rehearsal_error::rehearsal_error;
 use crate::commands::dev::{RolesArg, ShapeArgs, start_temporary};
 use crate::commands::prelude::*;
 use crate::signals::Signals;
@@ -142,7 +143,7 @@ fn seconds(ms: u64) -> String {
 pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, CliError> {
     // The quickest cluster is first, so that a mistake shows early.
     let mut systems = vec![System::KrDev];
-    let kafka = args.kafka.as_deref().map(Distribution::open).transpose()?;
+    let kafka = args.kafka.as_deref().map(Distribution::open).transpose().map_err(rehearsal_error)?;
     if kafka.is_some() {
         systems.extend([System::Kraft, System::ZooKeeper]);
     }
@@ -151,7 +152,9 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
     let mut rows = Vec::new();
     for system in systems {
         let mut cluster = match kafka.as_ref().filter(|_| system != System::KrDev) {
-            Some(kafka) => TestCluster::kafka(kafka, system == System::Kraft, args.port)?,
+            Some(kafka) => {
+                TestCluster::kafka(kafka, system == System::Kraft, args.port).map_err(rehearsal_error)?
+            }
             None => {
                 let shape = ShapeArgs { roles: Some(RolesArg::Separate), ..ShapeArgs::default() };
                 TestCluster::Dev(start_temporary(&shape, context).await?)
@@ -159,7 +162,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
         };
         let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };
         let measured = tokio::select! {
-            measured = measure(&mut cluster, options, |progress| context.note(progress)) => measured.map_err(CliError::from),
+            measured = measure(&mut cluster, options, |progress| context.note(progress)) => measured.map_err(rehearsal_error),
             () = signals.next() => Err(CliError::new(Kind::Interrupted, "interrupted")),
         };
         cluster.end().await;

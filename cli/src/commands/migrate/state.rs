@@ -12,6 +12,7 @@ use kr_migrate::phase::{Facts, Health, LogFacts, Node, Quorum, ZooKeeper};
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 use kr_migrate::source::metadata_log::MetadataLog;
+use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 
@@ -20,7 +21,7 @@ use super::metadata::{CachedLog, MetadataArgs};
 use super::nodes::{self, NODE_WAIT};
 use super::source::{CachedSource, SourceArgs};
 use crate::context::Context;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Maximum number of requests to brokers that report no brokers, which happens briefly when the controller changes.
 const TRIES: u32 = 5;

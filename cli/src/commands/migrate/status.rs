@@ -7,13 +7,13 @@ use kr_migrate::phase::{
     self, Assessment, DualWrite, Facts, Phase, Trouble, Urgency, assess, unmet_condition,
 };
 use kr_migrate::source::kafka::Mode;
+use kr_text::duration::parse_duration;
+use kr_text::list::comma_separated;
 
 use super::finding::SkippedChecks;
 use super::inputs::{InputArgs, Inputs};
 use super::state::StateReader;
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
-use crate::spans::parse_duration;
 
 const HELP: &str = "Phases:
   A zookeeper    brokers with ZooKeeper, no migration

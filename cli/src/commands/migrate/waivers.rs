@@ -7,11 +7,12 @@ use jiff::Zoned;
 use jiff::civil::Date;
 use kr_migrate::checks::{self, Waiver};
 use kr_migrate::phase::PROGRESS_CHECKS;
+use kr_ops::error::Kind;
 use serde::Deserialize;
 use toml_edit::Datetime;
 
 use crate::context::Context;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// File of waivers.
 #[derive(Debug, Deserialize)]

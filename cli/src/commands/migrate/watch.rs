@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use kr_migrate::phase::{Assessment, Facts, MigrationEvent, Phase, assess, events};
+use kr_text::duration::parse_duration;
+use kr_text::local_time::show_rfc3339;
 
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;
@@ -11,7 +13,6 @@ use super::state::StateReader;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
-use crate::spans::{parse_duration, show_rfc3339};
 
 const HELP: &str =
     "Prints changes of the phase, of each node's mode and release, of the missing brokers and of dual write, and

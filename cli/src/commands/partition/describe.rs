@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_text::local_time::show_time;
+use kr_text::size::human_bytes;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
 
 use super::observe::{self, ReplicaRow};
@@ -11,8 +13,6 @@ use crate::commands::prelude::*;
 use crate::commands::topic::describe::PartitionRow;
 use crate::commands::topic::measure::Ends;
 use crate::commands::unconfirmed;
-use crate::sizes::human_bytes;
-use crate::spans::show_time;
 
 const EXAMPLES: &str = "\
 Examples:

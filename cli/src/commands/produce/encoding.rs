@@ -86,25 +86,22 @@ impl EncodingArgs {
     }
 }
 
-impl From<EncodeError> for CliError {
-    fn from(error: EncodeError) -> Self {
-        let failed = CliError::failed(error.to_string());
-        match error {
-            EncodeError::Registry(error) => error.into(),
-            EncodeError::Data(..) => failed,
-            EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
-            EncodeError::Empty(_) => {
-                failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")
-            }
-            EncodeError::NoRegistry(_) => {
-                failed.hint("name one with --schema-registry-url, or set it in the context")
-            }
-            EncodeError::NoSchema(field) => {
-                failed.hint(format!("name the same schema with --{field}-schema"))
-            }
-            EncodeError::NotRegistered(..) => failed.hint(
-                "register it with `kr schema register`, or write data without an id with --schema-id-in none",
-            ),
+/// Converts an error of the encoder, and adds a hint.
+pub(super) fn encode_error(error: EncodeError) -> CliError {
+    let failed = CliError::failed(error.to_string());
+    match error {
+        EncodeError::Registry(error) => error.into(),
+        EncodeError::Data(..) => failed,
+        EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
+        EncodeError::Empty(_) => {
+            failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")
         }
+        EncodeError::NoRegistry(_) => {
+            failed.hint("name one with --schema-registry-url, or set it in the context")
+        }
+        EncodeError::NoSchema(field) => failed.hint(format!("name the same schema with --{field}-schema")),
+        EncodeError::NotRegistered(..) => failed.hint(
+            "register it with `kr schema register`, or write data without an id with --schema-id-in none",
+        ),
     }
 }

@@ -17,17 +17,19 @@ use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Header, Producer, ProducerOptions, Transaction};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
-use kr_records::format::{self as record_format, read::RecordReader};
+use kr_records::format as record_format;
+use kr_records::format::read::RecordReader;
 use kr_records::input::{self, Cut, InputBatches, Origin, OtherEncoding, Source};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_records::recipe::{FileKey, Ignored, Recipe};
+use kr_text::duration::parse_duration;
+use kr_text::local_time::parse_time;
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::signals;
-use crate::spans::{parse_duration, parse_time};
 
 /// Arguments of `kr produce`.
 #[derive(Debug, Args)]
@@ -355,7 +357,7 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
         check_topic(&client, topic).await?;
         // JSON lines may name their own schemas, so the subjects of the topic need not exist.
         if !args.json {
-            encoder.prepare(topic).await?;
+            encoder.prepare(topic).await.map_err(encoding::encode_error)?;
         }
     }
     let options = producer_options(&args, context.global.timeout);
@@ -461,7 +463,7 @@ async fn send_input(
             .hint("-J expects records as `kr consume -J` prints them; for other JSON leave -J out"),
         FeedError::Invalid { .. } => CliError::failed(error.to_string()),
         FeedError::Unencoded { origin, error } => {
-            let error = CliError::from(*error);
+            let error = encoding::encode_error(*error);
             CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }
         }
         FeedError::Producer(error) => error.into(),
@@ -487,7 +489,7 @@ async fn print_results(
     // In text output, the number of records is sufficient, and standard output remains empty.
     if args.output.is_for_people() {
         context.print_failures(&report.failures);
-        return Ok(report.exit());
+        return Ok(Exit::of(&report));
     }
     context.view.format = args.output;
     context.show(&report)

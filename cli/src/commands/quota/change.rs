@@ -5,11 +5,11 @@ use kr_client::admin::{
 };
 use kr_client::undo::{QuotaBefore, UndoData};
 use kr_kafka::quota::ENFORCE_QUOTAS;
+use kr_text::size::parse_bytes;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
-use crate::sizes::parse_bytes;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Error, ErrorCode};
+use kr_ops::observer::warn_each;
+use kr_text::list::comma_separated;
 
 use super::files;
 use super::move_row::ids;
 use crate::commands::prelude::*;
 use crate::commands::throttle;
 use crate::commands::topic::{measure, min_isr};
-use crate::output::page::comma_separated;
 
 /// Arguments of `kr reassign cancel`.
 #[derive(Debug, Args)]
@@ -146,7 +147,7 @@ async fn warn_of_min_isr(
         let replicas = under_way.get(name)?.origin().len();
         min_isr::rejected_writes(&name.to_string(), replicas, *left, *needed.get(&*name.topic)?)
     };
-    change::warn(context, in_sync.iter().filter_map(warning));
+    warn_each(context, in_sync.iter().filter_map(warning));
 }
 
 /// Checks the partitions that keep no in-sync replica, and so need an unclean election. Warns of those whose topic
@@ -168,7 +169,7 @@ async fn check_elections(
             .is_some_and(|value| value == "false")
     });
     let loss = |name| format!("{name} is in sync only on its new replicas: acknowledged records may be lost");
-    change::warn(context, allowed.into_iter().map(loss));
+    warn_each(context, allowed.into_iter().map(loss));
     let refusal = |name: &TopicPartition| {
         let reason = "only its new replicas are in sync, and the topic allows no unclean election";
         let error =

@@ -7,14 +7,14 @@ use std::time::{Duration, Instant};
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_client::health::Replication;
+use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::run::{ReassignmentRow, undo_data};
 use super::{status, throttle};
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
+use crate::context::open_change::record_completed_part;
 use crate::plan::{Move, PlanCluster, RequestedReplicas};
-use crate::progress::Progress;
 
 /// Execution options of a plan.
 #[derive(Clone, Debug)]
@@ -95,7 +95,7 @@ impl PlanExecution<'_> {
                 self.wait_for_health(context).await?;
             }
             let started = self.start(wave, wanted, report).await?;
-            change::record_completed_part(context, undo_data(started.iter().copied()));
+            record_completed_part(context, undo_data(started.iter().copied()));
             if self.how.only_starts {
                 report.items.extend(started.iter().map(|change| ReassignmentRow::of(change, "started")));
                 continue;
@@ -154,7 +154,7 @@ impl PlanExecution<'_> {
     /// Waits until a wave is complete, showing its progress and the slowest partition.
     async fn wait(&self, wave: &[&Move], context: &mut Context) -> Result<(), CliError> {
         let names: Vec<TopicPartition> = wave.iter().map(|change| change.partition.clone()).collect();
-        let mut progress = Progress::bytes(context, 0, "moving replicas");
+        let mut progress = context.start_progress(0, "moving replicas");
         // Completed moves are no longer listed, but still count for the progress.
         let mut all: BTreeMap<TopicPartition, u64> = BTreeMap::new();
         loop {
@@ -197,7 +197,7 @@ impl PlanExecution<'_> {
         let brokers: Vec<NodeId> = brokers.into_iter().collect();
         let topics: BTreeSet<String> = sent.keys().map(|name| name.topic.to_string()).collect();
         let topics: Vec<String> = topics.into_iter().collect();
-        let mut progress = Progress::bytes(context, 0, "moving replicas between log directories");
+        let mut progress = context.start_progress(0, "moving replicas between log directories");
         let mut most = 0;
         loop {
             let mut in_progress = Vec::new();

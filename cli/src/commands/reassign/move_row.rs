@@ -1,11 +1,11 @@
 //! Output of replica moves and their cost.
 
+use kr_text::list::comma_separated;
+use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
 use crate::plan::{Cost, Move};
-use crate::sizes::human_bytes;
 
 /// Partition whose replicas change.
 #[derive(Debug, Serialize, JsonSchema)]

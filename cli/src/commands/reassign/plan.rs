@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 
 use kr_text::shell::operand;
+use kr_text::size::{human_bytes, parse_bytes};
 
 use super::move_row::{CostRow, MoveRow, write_moves};
 use super::{files, plan_cluster, review};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::plan::{self, BalanceMeasure, Move, PlanCluster, PlanError, cost};
-use crate::sizes::{human_bytes, parse_bytes};
 
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json

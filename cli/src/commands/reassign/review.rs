@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::health::{AddedReplicas, Replication};
+use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use super::move_row::CostRow;
@@ -13,7 +14,6 @@ use crate::commands::prelude::*;
 use crate::commands::topic::measure;
 use crate::commands::topic::min_isr::{PlannedReplication, warn_of_too_few_replicas};
 use crate::plan::{Move, PlanCluster, PlanPartition, RequestedReplicas, cost};
-use crate::sizes::human_bytes;
 
 /// Moves with the state of the cluster before them.
 pub struct PlannedMoves<'a> {

@@ -8,6 +8,9 @@ use std::time::Duration;
 
 use kr_client::admin::{Listing, TopicPartition};
 use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_text::duration::parse_duration;
+use kr_text::list::comma_separated;
+use kr_text::size::parse_bytes;
 use kr_wire::ids::NodeId;
 
 use super::execution::{ExecutionOptions, PlanExecution};
@@ -16,10 +19,7 @@ use super::review::{PlannedMoves, check, remaining_moves, warn_of_ongoing};
 use super::{files, plan_cluster, throttle};
 use crate::commands::logdir::check_directory;
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
 use crate::plan::{Move, RequestedReplicas};
-use crate::sizes::parse_bytes;
-use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run

@@ -1,10 +1,11 @@
 //! `kr reassign show FILE`: shows the moves of a plan, and which of them are complete.
 
+use kr_text::list::comma_separated;
+use kr_text::size::human_bytes;
+
 use super::move_row::ids;
 use super::{files, plan_cluster};
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
-use crate::sizes::human_bytes;
 
 /// Arguments of `kr reassign show`.
 #[derive(Debug, Args)]

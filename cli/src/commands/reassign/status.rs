@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::{LogDirReplica, Reassignment, TopicPartition};
+use kr_text::list::comma_separated;
+use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::move_row::ids;
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
-use crate::sizes::human_bytes;
 
 /// Partition that is being reassigned.
 #[derive(Debug, Serialize, JsonSchema)]

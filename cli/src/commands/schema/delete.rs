@@ -8,6 +8,7 @@ use kr_schema::Level;
 
 use super::source::{failure, parse_subject};
 use crate::commands::prelude::*;
+use crate::context::open_change::record_completed_part;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -121,7 +122,7 @@ impl SchemaDeleteRow {
 
     fn effect(&self) -> String {
         let (versions, ids) =
-            (counted(self.versions.len(), "version"), crate::output::page::comma_separated(&self.ids));
+            (counted(self.versions.len(), "version"), kr_text::list::comma_separated(&self.ids));
         match self.permanent {
             true => format!(
                 "{}: {versions}; records with the ids {ids} become unreadable, unless another subject has them",
@@ -200,7 +201,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             match row.send(&registry).await {
                 Ok(()) => {
                     changes.extend(row.changes());
-                    change::record_completed_part(
+                    record_completed_part(
                         context,
                         UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
                     );

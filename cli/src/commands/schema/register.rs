@@ -9,6 +9,7 @@ use kr_registry::{Registration, Registry, SchemaPart, Version};
 use super::check::CheckResult;
 use super::source::{FileArgs, parse_subject};
 use crate::commands::prelude::*;
+use crate::context::open_change::record_completed_part;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -117,7 +118,7 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
                 version: added.version,
                 id: added.id,
             });
-            change::record_completed_part(
+            record_completed_part(
                 context,
                 UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
             );

@@ -2,10 +2,10 @@
 //! needs them.
 
 use kr_client::admin::ConfigTarget;
+use kr_text::size::human_bytes;
 
 use super::find_throttles;
 use crate::commands::prelude::*;
-use crate::sizes::human_bytes;
 
 /// Arguments of `kr throttle list`.
 #[derive(Debug, Args)]

@@ -10,11 +10,13 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
+use kr_ops::observer::warn_each;
+use kr_text::duration::{parse_duration, parse_milliseconds};
+use kr_text::local_time::show_time;
 
 use super::{lifetime_ms, milliseconds};
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::broker_number;
-use crate::spans::{parse_duration, parse_milliseconds, show_time};
 
 /// Broker config with the longest period of a renewal.
 const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";
@@ -135,7 +137,7 @@ async fn run(
             };
             match changed {
                 Ok(expires_ms) => {
-                    change::warn(context, expiry.warning(token, now_ms, expires_ms));
+                    warn_each(context, expiry.warning(token, now_ms, expires_ms));
                     report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
                 }
                 Err(error) => report.failures.push(Failure::of(token.id.clone().unwrap_or_default(), &error)),
@@ -198,7 +200,7 @@ async fn predict(
             continue;
         }
         let expected_ms = period.map(|period| now_ms.saturating_add(period).min(max_ms));
-        change::warn(context, expected_ms.and_then(|ms| expiry.warning(token, now_ms, ms)));
+        warn_each(context, expected_ms.and_then(|ms| expiry.warning(token, now_ms, ms)));
         report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: None });
     }
 }

@@ -1,10 +1,10 @@
 //! `kr token list`: lists the tokens that the user owns, may renew or may describe. Secrets are never shown.
 
 use kr_client::admin::{Listing, Principal};
+use kr_text::local_time::show_time;
 
 use super::{TokenRow, principal};
 use crate::commands::prelude::*;
-use crate::spans::show_time;
 
 /// Arguments of `kr token list`.
 #[derive(Debug, Args)]

@@ -6,13 +6,13 @@ use jiff::Timestamp;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{TopicBefore, UndoData};
+use kr_ops::denied;
+use kr_text::local_time::show_time;
+use kr_text::size::human_bytes;
 
 use super::select::{TopicSelection, is_unknown, refuse_internal};
 use super::usage::{TopicUsage, usage_of_topics};
-use crate::change::denied;
 use crate::commands::prelude::*;
-use crate::sizes::human_bytes;
-use crate::spans;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -81,7 +81,7 @@ impl Item for TopicDeleteRow {
         ("PARTITIONS", |row| Cell::number(row.partitions)),
         ("RECORDS", |row| Cell::maybe(row.records)),
         ("SIZE", |row| Cell::maybe(row.replica_bytes.map(human_bytes))),
-        ("LAST WRITE", |row| Cell::text_or_dash(row.last_write_ms.map(spans::show_time))),
+        ("LAST WRITE", |row| Cell::text_or_dash(row.last_write_ms.map(show_time))),
         ("GROUPS", |row| {
             let more = if row.groups_complete { "" } else { "+" };
             Cell::maybe(row.groups.as_ref().map(|groups| format!("{}{more}", groups.len())))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_text::causes::with_causes;
+use kr_text::size::human_bytes;
 
 use super::health::{HealthArgs, HealthFacts, PartitionHealth};
 use super::measure::{self, Ends, ReplicaBytes};
@@ -12,7 +13,6 @@ use super::select::NamePattern;
 use crate::commands::prelude::*;
 use crate::commands::unconfirmed;
 use crate::output::Column;
-use crate::sizes::human_bytes;
 
 const EXAMPLES: &str = "\
 Examples:

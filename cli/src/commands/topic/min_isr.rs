@@ -1,6 +1,7 @@
 //! Warnings about `min.insync.replicas`, for all commands that change it or the number of replicas.
 
 use kr_client::health::MinIsr;
+use kr_ops::observer::warn_each;
 
 use crate::commands::prelude::*;
 
@@ -26,7 +27,7 @@ pub fn warn_of_too_few_replicas(context: &mut Context, topics: impl IntoIterator
             )
         })
     };
-    change::warn(context, topics.into_iter().filter_map(warning));
+    warn_each(context, topics.into_iter().filter_map(warning));
 }
 
 /// Returns a warning if a partition with this number of replicas, of which `in_sync` are in sync, rejects writes.

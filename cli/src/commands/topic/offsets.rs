@@ -2,13 +2,13 @@
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_text::local_time::{parse_time, show_time};
 use kr_wire::fetch::IsolationLevel;
 
 use super::measure;
 use super::partition_set::PartitionSet;
 use super::select::TopicSelection;
 use crate::commands::prelude::*;
-use crate::spans::{self, parse_time};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -54,7 +54,7 @@ impl Item for TopicOffsetRow {
         ("PARTITION", |row| Cell::number(row.partition)),
         ("AT", |row| Cell::text(&row.at)),
         ("OFFSET", |row| Cell::maybe(row.offset)),
-        ("TIMESTAMP", |row| Cell::text_or_dash(row.timestamp_ms.map(spans::show_time))),
+        ("TIMESTAMP", |row| Cell::text_or_dash(row.timestamp_ms.map(show_time))),
         ("EPOCH", |row| Cell::maybe(row.leader_epoch)),
     ];
     const IF_EMPTY: &str = "no partitions";

@@ -5,11 +5,10 @@ use std::str::FromStr;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Topic;
+use kr_ops::report::Failure;
 use kr_text::count::counted;
 use kr_text::ranges::Ranges;
 use kr_wire::ids::PartitionId;
-
-use crate::output::Failure;
 
 /// Set of partition numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 
 use kr_client::admin::{ActiveProducer, TopicPartition};
+use kr_text::local_time::show_time;
 use kr_wire::ids::NodeId;
 
 use super::measure;
 use super::partition_set::PartitionSet;
 use super::select::TopicSelection;
 use crate::commands::prelude::*;
-use crate::spans;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -73,7 +73,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = &'a ProducerRow>) -> Table {
             ("PRODUCER", |row| Cell::number(row.producer_id)),
             ("EPOCH", |row| Cell::number(row.producer_epoch)),
             ("SEQUENCE", |row| Cell::maybe(row.last_sequence)),
-            ("LAST WRITE", |row| Cell::text_or_dash(row.last_timestamp_ms.map(spans::show_time))),
+            ("LAST WRITE", |row| Cell::text_or_dash(row.last_timestamp_ms.map(show_time))),
             ("COORDINATOR EPOCH", |row| Cell::maybe(row.coordinator_epoch)),
             ("OPEN SINCE OFFSET", |row| Cell::maybe(row.transaction_start_offset).styled(TextStyle::Warning)),
         ],

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Topic;
+use kr_text::list::comma_separated;
+use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
 use super::measure;
@@ -18,9 +20,7 @@ use crate::commands::reassign::execution::{ExecutionOptions, PlanExecution};
 use crate::commands::reassign::plan_cluster;
 use crate::commands::reassign::review::{self, PlannedMoves};
 use crate::commands::reassign::run::undo_data;
-use crate::output::page::comma_separated;
 use crate::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, replication};
-use crate::sizes::{human_bytes, parse_bytes};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,12 +10,12 @@ use kr_client::Client;
 use kr_client::admin::{ActiveProducer, Listing, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_text::count::counted;
+use kr_text::local_time::show_age;
+use kr_text::size::human_bytes;
 use kr_wire::fetch::IsolationLevel;
 
 use super::measure::{self, Ends, ReplicaBytes};
 use super::readers::{Reader, readers};
-use crate::sizes::human_bytes;
-use crate::spans;
 
 /// Maximum time for each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
@@ -53,7 +53,7 @@ impl TopicUsage {
         let bytes = self.bytes.map_or_else(|| unknown("size"), human_bytes);
         let mut parts = vec![counted(topic.partitions.len(), "partition"), records, bytes];
         parts.push(match (self.last_write_ms, self.records) {
-            (Some(ms), _) => format!("last written {}", spans::show_age(ms, now)),
+            (Some(ms), _) => format!("last written {}", show_age(ms, now)),
             (None, Some(0)) => "empty".to_owned(),
             (None, _) => unknown("last write"),
         });

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
+use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
 use kr_tui::app::session::{ClusterAccess, Contexts};
@@ -19,7 +20,7 @@ use crate::command_runner::CommandRunner;
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 use crate::hint::cluster_options;
 use crate::io::Io;
 

@@ -8,6 +8,8 @@ use kr_monitor::format::Zone;
 use kr_monitor::recording::input::Key;
 use kr_monitor::recording::{self, RecordingBuffer};
 use kr_monitor::snapshot::Time;
+use kr_text::local_time::parse_time;
+use kr_text::zone;
 use kr_tui::app::ScreenSource;
 use kr_tui::commands::parse_key;
 use kr_tui::export;
@@ -19,8 +21,6 @@ use kr_tui::theme::Theme;
 use super::args::TuiArgs;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::spans::parse_time;
-use kr_text::zone;
 
 /// Recording with the position to show.
 pub(super) struct OpenedRecording {

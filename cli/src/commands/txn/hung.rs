@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, OpenTransaction, TopicPartition, TransactionVerdict};
+use kr_text::duration::{parse_duration, parse_minutes};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::all_partitions;
-use crate::spans::{parse_duration, parse_minutes};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -108,7 +108,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
         return Ok(exit);
     }
     // The table contains the hanging transactions in any case. The exit code shows whether aborting them failed.
-    Ok(Report::<HungTransactionRow> { failures: report.failures, ..Report::default() }.exit())
+    Ok(Exit::of(&Report::<HungTransactionRow> { failures: report.failures, ..Report::default() }))
 }
 
 /// Returns all partitions of the given topics, or of all topics.

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use kr_client::admin::TransactionFilter;
+use kr_text::duration::{parse_duration, parse_milliseconds};
 use regex::Regex;
 
 use crate::args::one_of;
 use crate::commands::prelude::*;
-use crate::spans::{parse_duration, parse_milliseconds};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,10 +6,10 @@ use std::fmt::Display;
 use kr_client::Error;
 use kr_client::admin::{AclOperation, NewOffset, TopicPartition};
 use kr_client::undo::OffsetBefore;
+use kr_ops::denied;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
 use super::undo_plan::RestoredValue;
-use crate::change::denied;
 use crate::commands::group::changeable::find_changeable_groups;
 use crate::commands::prelude::*;
 

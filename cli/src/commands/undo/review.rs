@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use kr_client::cluster_view::Topic;
 use kr_client::journal::JournalEntry;
 use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_text::local_time::show_rfc3339;
 
 use super::offsets::topic_partition;
 use super::undo_plan::{UndoPlan, existing_topics, name, nodes, offsets_of};
@@ -15,7 +16,6 @@ use crate::commands::reassign::plan_cluster::describe_cluster;
 use crate::commands::reassign::review::{self, PlannedMoves};
 use crate::commands::topic::usage::usage_of_topics;
 use crate::plan::RequestedReplicas;
-use crate::spans::show_rfc3339;
 
 /// Returns the plan of an undo without its effects.
 pub fn empty_plan<'a>(entry: &JournalEntry, operations: &'a [Operation]) -> Plan<'a> {

@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_ops::denied;
 use kr_ops::manifest::config_value::is_same_value;
+use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::offsets::{self, OffsetsByGroup};
-use crate::change::denied;
 use crate::commands::config::edit;
 use crate::commands::config::key_change::{KeyChange, restoring, target};
 use crate::commands::prelude::*;
 use crate::commands::topic::measure;
 use crate::commands::topic::select::is_unknown;
-use crate::output::page::comma_separated;
 
 /// Restored value.
 #[derive(Debug)]

@@ -8,10 +8,9 @@ use std::time::{Duration, Instant};
 
 use kr_client::options::Deadline;
 use kr_text::causes::with_causes;
+use kr_text::duration::parse_duration;
 
 use crate::commands::prelude::*;
-use crate::spans::parse_duration;
-
 use condition::Condition;
 
 const HELP: &str = "Conditions:

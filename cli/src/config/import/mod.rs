@@ -9,14 +9,16 @@ mod property_files;
 
 use std::path::{Path, PathBuf};
 
-use kr_client::options::{properties, secret::redact};
+use kr_client::options::properties;
+use kr_client::options::secret::redact;
+use kr_ops::error::Kind;
 use serde_json::Value;
 
 use super::paths::PathBase;
 use super::property_file::{self, Syntax};
 use super::secrets;
 use crate::environment::Environment;
-use crate::error::{CliError, Kind};
+use crate::error::CliError;
 
 /// Client or tool that the imported file belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use kr_client::health::StopEffect;
+use kr_text::duration::parse_duration;
+use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::output::page::comma_separated;
-use crate::spans::parse_duration;
 use evidence::Evidence;
 
 const EXAMPLES: &str = "\
@@ -214,7 +214,7 @@ fn finish(
 ) -> Result<Exit, CliError> {
     let exit = match (verdict.can_stop, gaps.first()) {
         (Some(true), _) => Exit::DONE,
-        (None, Some(gap)) => gap.kind.exit(),
+        (None, Some(gap)) => Exit::from(gap.kind),
         _ => Exit::CONDITION,
     };
     context.show(&Report { failures: gaps, ..Report::of(vec![verdict]) })?;

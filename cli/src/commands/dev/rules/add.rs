@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::ArgGroup;
 use kr_devcluster::{Chance, ErrorName, FaultAction, FaultRule, Selector};
+use kr_text::duration::{parse_duration, parse_with_unit};
 use kr_text::spelling::nearest;
 use kr_wire::error_code::ErrorCode;
 
@@ -11,7 +12,6 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::dev::selector_args::SelectorArgs;
 use crate::commands::prelude::*;
-use crate::spans::{parse_duration, parse_with_unit};
 
 const EXAMPLES: &str = "A rule fires for every selected request until it is removed, unless you limit it.
 

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{AclOperation, CommittedOffset, GroupType, NewOffset, Offsets, TopicPartition};
 use kr_client::undo::{OffsetBefore, UndoData};
 use kr_client::{Error, ErrorCode};
+use kr_ops::denied;
 use kr_wire::ids::Offset;
 
 use super::changes::GroupChange;
 use super::offset_change::OffsetChange;
-use crate::change::denied;
 use crate::commands::prelude::*;
+use crate::context::open_change::record_completed_part;
 
 /// Maximum number of partitions listed in the question.
 const EFFECTS_MAX: usize = 40;
@@ -48,7 +49,7 @@ pub async fn run<R: Item + From<OffsetChange>>(
     let is_made = change::carry_out(context, &plan, change, &mut report, async |context, report| {
         for change in &changes {
             let (rows, failures) = commit(&client, change).await;
-            change::record_completed_part(context, undo_data(change, &rows));
+            record_completed_part(context, undo_data(change, &rows));
             report.items.extend(rows.into_iter().map(R::from));
             report.failures.extend(failures);
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CommittedOffset, FoundOffset, GroupType, OffsetSpec, Offsets, TopicPartition};
 use kr_client::{Client, Error};
+use kr_ops::report::{Failure, successes};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -11,7 +12,6 @@ use super::offset_change::OffsetChange;
 use super::plan::{self, RequestedPosition};
 use crate::commands::group::changeable::ChangeableGroup;
 use crate::commands::group::positions::record_times;
-use crate::output::{Failure, successes};
 
 /// Maximum number of partitions for which the preview shows timestamps of records.
 const TIMES_MAX: usize = 2_000;

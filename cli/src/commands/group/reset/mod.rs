@@ -16,6 +16,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{Offsets, TopicPartition};
 use kr_records::log_position::{PositionError, check_offset};
+use kr_text::duration::parse_duration;
 
 use super::changeable::{self, ChangeableGroup};
 use super::offsets_file::{self, FileOffsets};
@@ -23,9 +24,7 @@ use super::select::GroupSelection;
 use super::topics::{self, TopicChoice};
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
-use crate::spans::parse_duration;
 use crate::spelling;
-
 use apply::Words;
 use changes::RequestedPositions;
 use offset_change::ResetRow;

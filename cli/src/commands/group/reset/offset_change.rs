@@ -1,10 +1,10 @@
 //! Output of the change of one partition.
 
 use kr_client::admin::TopicPartition;
+use kr_text::local_time::show_time;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
-use crate::spans::show_time;
 
 /// Change in one partition of one group. Record counts are upper bounds, because offsets may have gaps.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

@@ -1,6 +1,7 @@
 //! The embedded rehearsal: the cluster as it will be after the migration, without data, as a cluster of `kr dev`.
 
 use kr_migrate::convert::{Outcome, convert, rehearsal};
+use kr_ops::error::Kind;
 use kr_rehearsal::embedded::remove_addresses;
 
 use super::RehearseArgs;
@@ -8,7 +9,7 @@ use crate::commands::dev::{ClusterFromMetadata, up_seeded};
 use crate::commands::migrate::finding::note_skipped;
 use crate::config::secrets;
 use crate::context::Context;
-use crate::error::{CliError, Exit, Kind};
+use crate::error::{CliError, Exit};
 
 /// Starts the cluster.
 pub(super) async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliError> {

@@ -10,10 +10,8 @@ use std::path::PathBuf;
 use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{ConfigOptions, Voter, files};
 use kr_migrate::secrets::Mask;
-use kr_rehearsal::Error;
 
 use super::inputs::{InputArgs, Inputs};
-use crate::commands::dev::up_error;
 use crate::commands::prelude::*;
 
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
@@ -93,28 +91,5 @@ pub async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliE
     match args.kafka.clone() {
         Some(kafka) => real::run(&args, &kafka, context).await,
         None => embedded::run(args, context).await,
-    }
-}
-
-impl From<Error> for CliError {
-    fn from(error: Error) -> Self {
-        let message = error.to_string();
-        match error {
-            Error::NoDistribution(_) => Self::usage(message)
-                .hint("use the directory of an unpacked Kafka 3.9, which contains bin and libs"),
-            Error::NotEmpty(_) => {
-                Self::usage(message).hint("specify a new directory: existing files are never overwritten")
-            }
-            Error::NoBroker | Error::Files(_) => Self::failed(message)
-                .hint("specify the files that the brokers run with now with --properties FILES"),
-            Error::Port { source, .. } => Self::failed(message)
-                .caused_by(source)
-                .hint("specify the first of some free ports with --port"),
-            Error::NotStarted(output) => Self::failed(message).hint(output),
-            Error::Unhealthy(_) => Self::new(Kind::Condition, message),
-            Error::Client(error) => error.into(),
-            Error::DevCluster(error) => up_error(error),
-            Error::Failed { source, .. } => Self { source: Some(source), ..Self::failed(message) },
-        }
     }
 }

@@ -7,12 +7,13 @@ use kr_rehearsal::migration::{Options, Rehearsal};
 use kr_rehearsal::{Distribution, FIRST_PORT, Isolation, Original};
 
 use super::{RehearseArgs, report};
+use crate::commands::migrate::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
 use crate::signals::Signals;
 
 /// Runs the migration forward, back, and to the end.
 pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context) -> Result<Exit, CliError> {
-    let kafka = Distribution::open(kafka)?;
+    let kafka = Distribution::open(kafka).map_err(rehearsal_error)?;
     if args.port == Some(0) {
         return Err(CliError::usage("--port 0 cannot be used with --kafka: specify the first port"));
     }
@@ -40,11 +41,12 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
         },
         settings: &inputs.settings,
         verdict: &verdict,
-    })?;
+    })
+    .map_err(rehearsal_error)?;
     context.note(&rehearsal.describe());
     context.note(&format!("protection: {}", isolation.describe()));
     let result = tokio::select! {
-        result = rehearsal.run(|progress| context.note(progress)) => result?,
+        result = rehearsal.run(|progress| context.note(progress)) => result.map_err(rehearsal_error)?,
         () = signals.next() => return Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
     let has_passed = result.is_done() && verdict.blockers(Step::Kraft).next().is_none();

@@ -13,7 +13,9 @@ use kr_client::cluster_view::Topic;
 use kr_client::health::{AddedReplicas, BlockingTransaction, MinIsr, Replication};
 use kr_client::{Error, ErrorClass, Route};
 use kr_text::causes::with_causes;
+use kr_text::duration::parse_duration;
 use kr_wire::ids::NodeId;
+use reasons::{Evidence, Facts, ReplicaObservations, State};
 use tokio::time::timeout;
 
 use super::describe::table as replica_table;
@@ -23,8 +25,6 @@ use crate::commands::prelude::*;
 use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::topic::measure::config_values;
 use crate::commands::unconfirmed;
-use crate::spans::parse_duration;
-use reasons::{Evidence, Facts, ReplicaObservations, State};
 
 /// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
 const EXPLAINED_MAX: usize = 20;

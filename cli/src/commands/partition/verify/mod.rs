@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
+use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
@@ -16,8 +17,6 @@ use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::{Ends, ReplicaBytes, config_values};
 use crate::commands::unconfirmed;
-use crate::progress::Progress;
-use crate::sizes::human_bytes;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
 
 /// Size of each fetch in bytes.
@@ -141,7 +140,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
     let total =
         led.iter().filter_map(|topic_partition| bytes.get(leader(topic_partition)?, topic_partition)).sum();
-    let mut progress = Progress::bytes(context, total, "comparing replicas");
+    let mut progress = context.start_progress(total, "comparing replicas");
     let mut done = 0;
     for topic_partition in &named.partitions {
         let Some(job) =

@@ -1,9 +1,10 @@
 //! Tables of `kr topic describe`.
 
+use kr_text::list::comma_separated;
+
 use super::{Description, PartitionRow};
 use crate::commands::acl::AclRow;
 use crate::commands::topic::config;
-use crate::output::page::comma_separated;
 use crate::output::{Cell, Item, Table, TextStyle};
 
 /// Table of the summary section.

@@ -11,6 +11,8 @@ use jiff::Timestamp;
 use kr_client::admin::{AclOperation, ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
+use kr_ops::denied;
+use kr_ops::observer::warn_each;
 use kr_wire::ids::Offset;
 
 use super::measure::{self, Ends};
@@ -18,7 +20,6 @@ use super::partition_set::PartitionSet;
 use super::readers::Reader;
 use super::select::{TopicSelection, refuse_internal};
 use super::usage::known_readers;
-use crate::change::denied;
 use crate::commands::names;
 use crate::commands::prelude::*;
 use target::Target;
@@ -294,7 +295,7 @@ async fn warn_of_unread_records(client: &Client, rows: &[TrimRow], context: &mut
             format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"))
         })
     };
-    change::warn(context, readers.iter().filter_map(warning));
+    warn_each(context, readers.iter().filter_map(warning));
 }
 
 fn plan(rows: &[TrimRow]) -> Plan<'static> {

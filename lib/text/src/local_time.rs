@@ -1,15 +1,11 @@
-//! Durations and times on the command line and in the output, in the time zone of the command ([`zone`]).
+//! Times on the command line and in the output, in the time zone of the command ([`zone`]).
 //!
-//! The accepted formats are those of [`kr_text::duration`] and [`kr_text::time`]. Users can type times the way they are
-//! shown.
+//! The accepted formats are those of [`time`]. Users can type times the way they are shown.
 
 use jiff::{SignedDuration, Timestamp};
-use kr_text::time::{self, TimeError};
 
-use crate::error::CliError;
-use kr_text::zone;
-
-pub use kr_text::duration::{parse_duration, parse_milliseconds, parse_minutes, parse_with_unit};
+use crate::time::{self, TimeError};
+use crate::zone;
 
 /// Parses a time and returns it as milliseconds since 1970.
 pub fn parse_time(text: &str, now: Timestamp) -> Result<i64, TimeError> {
@@ -41,12 +37,6 @@ pub fn show_age(ms: i64, now: Timestamp) -> String {
         120..7_200 => format!("{}m ago", seconds / 60),
         7_200..172_800 => format!("{}h ago", seconds / 3_600),
         _ => format!("{}d ago", seconds / 86_400),
-    }
-}
-
-impl From<TimeError> for CliError {
-    fn from(error: TimeError) -> Self {
-        Self::usage(error.to_string())
     }
 }
 

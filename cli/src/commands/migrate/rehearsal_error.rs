@@ -1,0 +1,28 @@
+//! Errors of `kr migrate rehearse` and `kr migrate recovery`, with their hints.
+
+use kr_rehearsal::Error;
+
+use crate::commands::dev::up_error;
+use crate::commands::prelude::*;
+
+/// Converts an error of a rehearsal.
+pub(super) fn rehearsal_error(error: Error) -> CliError {
+    let message = error.to_string();
+    match error {
+        Error::NoDistribution(_) => CliError::usage(message)
+            .hint("use the directory of an unpacked Kafka 3.9, which contains bin and libs"),
+        Error::NotEmpty(_) => {
+            CliError::usage(message).hint("specify a new directory: existing files are never overwritten")
+        }
+        Error::NoBroker | Error::Files(_) => CliError::failed(message)
+            .hint("specify the files that the brokers run with now with --properties FILES"),
+        Error::Port { source, .. } => CliError::failed(message)
+            .caused_by(source)
+            .hint("specify the first of some free ports with --port"),
+        Error::NotStarted(output) => CliError::failed(message).hint(output),
+        Error::Unhealthy(_) => CliError::new(Kind::Condition, message),
+        Error::Client(error) => error.into(),
+        Error::DevCluster(error) => up_error(error),
+        Error::Failed { source, .. } => CliError { source: Some(source), ..CliError::failed(message) },
+    }
+}

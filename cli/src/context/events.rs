@@ -1,0 +1,27 @@
+//! Handles the events of operations: prints warnings and progress, and writes undo data to the journal.
+
+use kr_ops::observer::{Event, Observer, StepProgress};
+
+use super::Context;
+use super::open_change::{record_completed_part, record_intent};
+
+impl Observer for Context {
+    fn notify(&mut self, event: Event) {
+        match event {
+            Event::Warning(text) => self.warn(&format!("warning: {text}")),
+            Event::Hint(text) => self.warn(&format!("hint: {text}")),
+            Event::Note(text) => self.note(&text),
+            Event::Progress(StepProgress { label, done, total, state }) => {
+                let mut progress =
+                    self.step_progress.take().unwrap_or_else(|| self.start_progress(total, label));
+                progress.set_total(total);
+                progress.explain(&state);
+                progress.set(done, &mut self.io);
+                self.step_progress = Some(progress);
+            }
+            Event::ProgressEnded => self.end_step_progress(),
+            Event::Intent(undo) => record_intent(self, undo),
+            Event::PartCompleted(undo) => record_completed_part(self, undo),
+        }
+    }
+}

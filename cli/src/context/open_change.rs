@@ -1,0 +1,104 @@
+//! Journal entry of the change in progress.
+//!
+//! The context holds the entry, so that an interrupted command still records how to undo the completed parts.
+
+use jiff::Timestamp;
+use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
+use kr_client::undo::UndoData;
+use kr_ops::change::Plan;
+use kr_text::causes::with_causes;
+
+use super::Context;
+use crate::error::CliError;
+
+/// Open entry in the journal.
+pub struct JournalEntry {
+    journal: Journal,
+    id: String,
+    /// Undo data of the completed parts.
+    pub so_far: Option<UndoData>,
+}
+
+impl JournalEntry {
+    /// Writes the end of a change, and tells the user what can be restored.
+    pub fn close(self, context: &mut Context, mut ended: ChangeEnd, undone: Option<&str>) {
+        let Self { journal, id, .. } = self;
+        ended.undo = ended.undo.filter(|undo| !undo.is_empty() && ended.outcome != Outcome::Failed);
+        let restores = ended.undo.as_ref().map(UndoData::restores);
+        let noted = journal.end(&id, ended).and_then(|()| match undone {
+            Some(undone) => journal.undone(undone, &id),
+            None => Ok(()),
+        });
+        match (noted, restores) {
+            (Err(error), _) => cannot_write(context, &journal, &error),
+            (Ok(()), Some(restores)) if context.io.is_interactive() => {
+                context.note(&format!("{restores} with `kr undo apply {id}`"));
+            }
+            (Ok(()), _) => {}
+        }
+    }
+}
+
+/// Writes the start of a change to the journal. If that fails, there is only a warning, because in an emergency the
+/// change is more important than the journal.
+pub fn open_journal_entry(
+    context: &mut Context,
+    plan: &Plan<'_>,
+    cluster_id: Option<String>,
+) -> Option<JournalEntry> {
+    let journal = context.journal()?;
+    let begun = ChangeStart {
+        at: Timestamp::now().to_string(),
+        user: context.environment.var("USER").or(context.environment.var("USERNAME")).map(str::to_owned),
+        context: context.config.context_name().map(str::to_owned),
+        bootstrap: context.config.bootstrap.value.clone(),
+        cluster_id,
+        action: plan.action.clone(),
+        operations: plan.operations.iter().map(|operation| operation.name().to_owned()).collect(),
+        targets: plan.targets.clone(),
+    };
+    match journal.begin(begun) {
+        Ok(id) => Some(JournalEntry { journal, id, so_far: None }),
+        Err(error) => {
+            cannot_write(context, &journal, &error);
+            None
+        }
+    }
+}
+
+/// Records the undo data of a completed part. It is kept if a later part fails or is interrupted.
+pub fn record_completed_part(context: &mut Context, undo: UndoData) {
+    if let Some(entry) = context.open_change.as_mut().filter(|_| !undo.is_empty()) {
+        entry.so_far = Some(match entry.so_far.take() {
+            Some(before) => before.and(undo),
+            None => undo,
+        });
+    }
+}
+
+/// Writes to the journal how to undo everything that was sent or is about to be sent. This remains if the process is
+/// killed, so the undo must accept parts that were never made.
+pub fn record_intent(context: &mut Context, undo: UndoData) {
+    let Some(mut entry) = context.open_change.take() else { return };
+    let at = Timestamp::now().to_string();
+    let provisional =
+        ChangeEnd { at, outcome: Outcome::Unknown, failures: Vec::new(), undo: Some(undo.clone()) };
+    if let Err(error) = entry.journal.end(&entry.id, provisional) {
+        cannot_write(context, &entry.journal, &error);
+    }
+    entry.so_far = Some(undo);
+    context.open_change = Some(entry);
+}
+
+/// Records in the journal that a change was interrupted, with the undo data of its completed parts.
+pub fn record_interruption(context: &mut Context, why: &CliError) {
+    let Some(mut entry) = context.open_change.take() else { return };
+    let (at, failures) = (Timestamp::now().to_string(), vec![with_causes(why)]);
+    let ended = ChangeEnd { at, outcome: Outcome::Unknown, failures, undo: entry.so_far.take() };
+    entry.close(context, ended, None);
+}
+
+fn cannot_write(context: &mut Context, journal: &Journal, error: &std::io::Error) {
+    let file = journal.file().display();
+    context.warn(&format!("warning: cannot write the journal {file}: {error}"));
+}

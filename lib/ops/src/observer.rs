@@ -1,0 +1,90 @@
+//! Events that an operation reports while it runs: warnings, progress, and undo data.
+//!
+//! Results are return values. An event is something that must reach the user or the journal even if the operation fails
+//! or is interrupted afterwards.
+
+use kr_client::undo::UndoData;
+
+/// Maximum number of warnings of one kind.
+const WARNINGS_MAX: usize = 10;
+
+/// Event of a running operation. Texts are lower-case, without a full stop.
+#[derive(Debug)]
+pub enum Event {
+    /// Risk or problem that the user must see.
+    Warning(String),
+    /// Advice about the preceding warning.
+    Hint(String),
+    /// Information that the user may turn off.
+    Note(String),
+    /// Progress of a step that copies data.
+    Progress(StepProgress),
+    /// End of that step, successful or not.
+    ProgressEnded,
+    /// Undo data of everything that was sent or is about to be sent. The undo must accept parts that were never made.
+    Intent(UndoData),
+    /// Undo data of a completed part of the change.
+    PartCompleted(UndoData),
+}
+
+/// Progress of a step that copies data.
+#[derive(Debug)]
+pub struct StepProgress {
+    /// Short name of the step, such as `moving replicas`.
+    pub label: &'static str,
+    /// Bytes that are copied.
+    pub done: u64,
+    /// Bytes to copy in total; 0 if unknown.
+    pub total: u64,
+    /// State of the step, with the reason for a delay.
+    pub state: String,
+}
+
+/// Receiver of the events of an operation.
+pub trait Observer {
+    /// Handles an event.
+    fn notify(&mut self, event: Event);
+}
+
+/// Collects the events, for callers that want them as values.
+impl Observer for Vec<Event> {
+    fn notify(&mut self, event: Event) {
+        self.push(event);
+    }
+}
+
+impl dyn Observer + '_ {
+    /// Reports a warning.
+    pub fn warn(&mut self, text: String) {
+        self.notify(Event::Warning(text));
+    }
+
+    /// Reports a note.
+    pub fn note(&mut self, text: String) {
+        self.notify(Event::Note(text));
+    }
+}
+
+/// Reports the first warnings of one kind about a planned change, and the number of the others. Unlike the effects of a
+/// plan, they also appear in dry runs and with `--yes`.
+pub fn warn_each(observer: &mut dyn Observer, warnings: impl IntoIterator<Item = String>) {
+    let mut warnings = warnings.into_iter();
+    warnings.by_ref().take(WARNINGS_MAX).for_each(|warning| observer.warn(warning));
+    let more = warnings.count();
+    if more > 0 {
+        observer.warn(format!("and {more} more of this kind"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn warnings_beyond_the_limit_are_counted() {
+        let mut events = Vec::new();
+        warn_each(&mut events, (0..WARNINGS_MAX + 3).map(|number| number.to_string()));
+        assert_eq!(events.len(), WARNINGS_MAX + 1);
+        assert!(matches!(events.last(), Some(Event::Warning(text)) if text == "and 3 more of this kind"));
+    }
+}
