@@ -7,4 +7,5 @@ pub mod finding;
 pub mod jaas;
 pub mod quota;
 pub mod scram;
+pub mod secret_keys;
 mod wire_enum;

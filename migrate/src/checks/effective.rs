@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::secret_keys::is_secret;
 
 use super::{Check, Facts, Input, Rule, Step, registered, some};
 use crate::config::effective::{
@@ -13,7 +14,6 @@ use crate::config::effective::{
     value_of, violations,
 };
 use crate::model::DEFAULT_ENTITY;
-use crate::secrets::is_secret;
 use crate::source::names::Lookup;
 use crate::source::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
 

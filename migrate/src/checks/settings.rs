@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::secret_keys::is_secret;
 
 use super::properties::resolved;
 use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::config::collision;
 use crate::release::Release;
-use crate::secrets::is_secret;
 use crate::source::properties::{Properties, keys};
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).

@@ -10,7 +10,7 @@ use kr_client::admin::{
     ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget, list_items,
 };
 use kr_client::undo::ConfigsBefore;
-use kr_migrate::secrets::is_secret;
+use kr_kafka::secret_keys::is_secret;
 use kr_wire::ids::NodeId;
 
 use super::get::own_source;
