@@ -6,6 +6,7 @@ pub mod acl;
 pub mod finding;
 pub mod jaas;
 pub mod quota;
+pub mod re2;
 pub mod scram;
 pub mod secret_keys;
 mod wire_enum;

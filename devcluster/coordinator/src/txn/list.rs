@@ -1,12 +1,12 @@
 //! DescribeTransactions and ListTransactions requests (KIP-664, KIP-994, KIP-1152).
 
+use kr_kafka::re2;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_transactions_response::{TopicData, TransactionState};
 use kr_wire::messages::list_transactions_response::TransactionState as ListedTransaction;
 use kr_wire::messages::{ListTransactionsRequest, TopicName, TransactionalId};
 use kr_wire::time::Now;
-use regex::Regex;
 
 use super::shard::TxnShard;
 use super::state::Transaction;
@@ -45,7 +45,7 @@ impl TxnShard {
         now: Now,
     ) -> Result<Vec<ListedTransaction>, ErrorCode> {
         let pattern = match request.transactional_id_pattern.as_deref().filter(|text| !text.is_empty()) {
-            Some(text) => Some(compile_anchored(text)?),
+            Some(text) => Some(re2::compile(text).map_err(|_| ErrorCode::INVALID_REGULAR_EXPRESSION)?),
             None => None,
         };
         let passes = |id: &str, current: &Transaction| {
@@ -68,9 +68,4 @@ impl TxnShard {
         });
         Ok(listed.collect())
     }
-}
-
-/// Compiles a pattern that must match the whole transactional id.
-fn compile_anchored(pattern: &str) -> Result<Regex, ErrorCode> {
-    Regex::new(&format!(r"\A(?:{pattern})\z")).map_err(|_| ErrorCode::INVALID_REGULAR_EXPRESSION)
 }

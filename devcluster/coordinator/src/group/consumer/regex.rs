@@ -1,8 +1,6 @@
 //! Subscriptions by regular expression, which the broker resolves instead of the client (KIP-848).
-//!
-//! Kafka uses RE2/J. This implementation uses the `regex` crate, whose syntax also follows RE2.
 
-use ::regex::Regex;
+use kr_kafka::re2;
 use kr_wire::error_code::ErrorCode;
 
 use crate::group::cluster_metadata::ClusterMetadata;
@@ -10,7 +8,7 @@ use crate::group::modern::Refusal;
 
 /// Checks that a pattern is valid.
 pub(super) fn check(pattern: &str) -> Result<(), Refusal> {
-    compile(pattern).map(drop).map_err(|error| {
+    re2::check(pattern).map_err(|error| {
         let message = format!("subscribed topic regex {pattern:?} is invalid: {error}");
         Refusal::new(ErrorCode::INVALID_REGULAR_EXPRESSION, message)
     })
@@ -19,14 +17,8 @@ pub(super) fn check(pattern: &str) -> Result<(), Refusal> {
 /// Returns the topics whose whole name matches a pattern, in ascending order. An invalid pattern, which can only come
 /// from a record, matches nothing.
 pub(super) fn matching_topics(pattern: &str, cluster: &ClusterMetadata) -> Vec<String> {
-    let Ok(regex) = compile(pattern) else { return Vec::new() };
+    let Ok(regex) = re2::compile(pattern) else { return Vec::new() };
     cluster.topic_names().filter(|name| regex.is_match(name)).map(str::to_owned).collect()
-}
-
-fn compile(pattern: &str) -> Result<Regex, ::regex::Error> {
-    // The pattern is first compiled alone, because the group below could balance an unmatched parenthesis.
-    Regex::new(pattern)?;
-    Regex::new(&format!("^(?:{pattern})$"))
 }
 
 #[cfg(test)]
@@ -51,13 +43,14 @@ mod tests {
         assert_eq!(matching("orders"), ["orders"]);
         assert_eq!(matching("orders.*"), ["orders", "orders.eu"]);
         assert_eq!(matching("audit|reorders"), ["audit", "reorders"]);
+        assert_eq!(matching(r"\Qorders.eu\E"), ["orders.eu"]);
         assert_eq!(matching("(?i)AUDIT"), ["audit"]);
     }
 
     #[test]
     fn invalid_pattern_is_refused() {
         assert!(check("orders-[a-z]+").is_ok());
-        for pattern in ["[", "*", "a)(b", "(?=orders)"] {
+        for pattern in ["[", "*", "a)(b", "(?=orders)", "(?x)a b", "a{1001}"] {
             let refusal = check(pattern).unwrap_err();
             assert_eq!(refusal.code, ErrorCode::INVALID_REGULAR_EXPRESSION, "{pattern}");
         }
