@@ -1,6 +1,6 @@
 //! Bugs of Apache Kafka that affect a migration, by release; the table is `data/bugs.tsv`.
 
-use crate::release::Release;
+use kr_kafka::release::Release;
 
 const TABLE: &str = include_str!("../data/bugs.tsv");
 /// Release lines that support the migration, in the order of the table's columns.

@@ -19,7 +19,6 @@ mod java;
 pub mod model;
 pub mod password;
 pub mod phase;
-pub mod release;
 pub mod runbook;
 pub mod secrets;
 pub mod source;

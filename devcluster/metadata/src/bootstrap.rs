@@ -4,11 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use kr_wire::metadata_records::{FeatureLevelRecord, MetadataRecord, UserScramCredentialRecord};
-
-use crate::features::{
+use kr_kafka::features::{
     self, FEATURES, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
 };
+use kr_wire::metadata_records::{FeatureLevelRecord, MetadataRecord, UserScramCredentialRecord};
 
 /// Returns the records for a new cluster with this `metadata.version` and default levels for all other features.
 pub fn records(metadata_version: i16) -> Vec<MetadataRecord> {

@@ -13,12 +13,10 @@ mod chance;
 pub mod configs;
 pub mod controller;
 pub mod delta;
-pub mod features;
 pub mod image;
 pub mod loader;
 pub mod placement;
 pub mod snapshot;
-pub mod topic_name;
 
 pub use controller::{Call, Controller, ControllerConfig, Outcome};
 pub use delta::{Delta, PartitionDelta};

@@ -7,6 +7,7 @@
 //! snapshots, and manages the files.
 
 use bytes::Bytes;
+use kr_kafka::features::{METADATA_VERSION, MIN_METADATA_VERSION};
 use kr_wire::batch::{Batch, BatchBuilder, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::{ControlRecord, SnapshotFooter, SnapshotHeader, control_batch};
@@ -14,7 +15,6 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::metadata_records::{FeatureLevelRecord, MetadataRecord};
 use kr_wire::primitives::DecodeError;
 
-use crate::features::{METADATA_VERSION, MIN_METADATA_VERSION};
 use crate::image::{Image, ReplayError};
 
 /// Maximum number of records per batch.

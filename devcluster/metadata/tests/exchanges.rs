@@ -7,9 +7,10 @@ use std::io::Read;
 
 use bytes::Bytes;
 use flate2::read::GzDecoder;
+use kr_kafka::features;
 use kr_metadata::configs::{DescribeOptions, Scope};
 use kr_metadata::controller::{Call, Controller, ControllerConfig};
-use kr_metadata::{Image, bootstrap, features};
+use kr_metadata::{Image, bootstrap};
 use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::ids::{NodeId, Offset, Uuid};
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes, decode_request, decode_response};

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
+use kr_kafka::features;
 use kr_metadata::snapshot::{self, Snapshot};
-use kr_metadata::{Delta, Image, Loader, features};
+use kr_metadata::{Delta, Image, Loader};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{LeaderEpoch, Offset};

@@ -349,7 +349,7 @@ fn read_bootstrap(config: &NodeConfig, disk: &dyn Disk) -> Result<Vec<MetadataRe
         config.log_dir.join(layout::METADATA_DIR).join(first_snapshot),
     ];
     let Some(path) = paths.into_iter().find(|path| disk.exists(path)) else {
-        return Ok(bootstrap::records(kr_metadata::features::LATEST_METADATA_VERSION));
+        return Ok(bootstrap::records(kr_kafka::features::LATEST_METADATA_VERSION));
     };
     let unreadable = |reason: String| StartError::Bootstrap { path: path.clone(), reason };
     let bytes = disk.read(&path).map_err(|error| unreadable(error.to_string()))?;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_metadata::configs::Scope;
 use kr_metadata::image::Image;
-use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::time::Now;
 

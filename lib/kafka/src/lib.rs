@@ -3,10 +3,13 @@
 //! The crate is pure: it has no I/O, no clock and no source of randomness.
 
 pub mod acl;
+pub mod features;
 pub mod finding;
 pub mod jaas;
 pub mod quota;
 pub mod re2;
+pub mod release;
 pub mod scram;
 pub mod secret_keys;
+pub mod topic_name;
 mod wire_enum;

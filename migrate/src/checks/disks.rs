@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::release::Release;
 
 use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::phase::LogFacts;
-use crate::release::Release;
 use crate::source::disks::{Disk, PartitionDir, Use, is_tmp_executable};
 
 /// From this release on a broker in migration mode removes an old metadata log by itself (KAFKA-16463).

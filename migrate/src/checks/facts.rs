@@ -1,9 +1,10 @@
 //! Everything that was read about a cluster, as the checks see it.
 
+use kr_kafka::release::Release;
+
 use super::{Input, Waiver, disks};
 use crate::convert::Settings;
 use crate::model::Model;
-use crate::release::Release;
 use crate::source::certificates::Certificate;
 use crate::source::disks::Disk;
 use crate::source::kafka::{KafkaNode, Mode};

@@ -1,11 +1,11 @@
 //! Group Q: the controllers, and the ZooKeeper nodes that record the controller and migration state.
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::release::Release;
 
 use super::{Check, Facts, Input, Rule, Step, time};
 use crate::model::{Controller, MIGRATION};
 use crate::phase::{LogFacts, Mark, Migration};
-use crate::release::Release;
 
 /// Number of pending notifications above which they count as no longer processed.
 const MANY_NOTIFICATIONS: usize = 1000;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::release::Release;
 
 use super::{Check, Facts, Input, Rule, Step, some};
 use crate::bugs;
-use crate::release::Release;
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// The first release that can migrate.

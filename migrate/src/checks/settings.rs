@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::release::Release;
 use kr_kafka::secret_keys::is_secret;
 
 use super::properties::resolved;
 use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::config::collision;
-use crate::release::Release;
 use crate::source::properties::{Properties, keys};
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
@@ -140,7 +140,7 @@ fn several_directories(facts: &Facts<'_>) -> Vec<Symptom> {
     let several = brokers.filter(|node| node.list("log.dirs").len() > 1);
     let old = several.filter_map(|node| {
         let version = node.get("inter.broker.protocol.version");
-        let level = version.and_then(kr_metadata::features::version_level);
+        let level = version.and_then(kr_kafka::features::version_level);
         let level = level.unwrap_or(facts.settings.metadata_version);
         let count = node.list("log.dirs").len();
         let shown = version.unwrap_or("the planned metadata.version");

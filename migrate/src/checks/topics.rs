@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
-use kr_metadata::topic_name;
+use kr_kafka::topic_name;
 use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 

@@ -4,8 +4,8 @@
 
 use std::fmt;
 
+use kr_kafka::features::version_level;
 use kr_kafka::finding::Severity;
-use kr_metadata::features::version_level;
 
 use super::{Answer, Check, Facts, Finding, Input, Step, all};
 use crate::phase::LogFacts;

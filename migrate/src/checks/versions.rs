@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::features::{version_level, version_name};
 use kr_kafka::finding::{Severity, Symptom};
-use kr_metadata::features::{version_level, version_name};
 
 use super::{Check, Facts, Input, Rule, Step, some};
 use crate::phase::LogFacts;

@@ -56,7 +56,7 @@ const HIGHEST_VERSION: i16 = 21;
 impl Settings {
     /// Returns the settings for a `metadata.version` or release name; `None` if it does not support the migration.
     pub fn for_version(name: &str) -> Option<Self> {
-        let level = kr_metadata::features::version_level(name)?;
+        let level = kr_kafka::features::version_level(name)?;
         let can_migrate = (LOWEST_VERSION..=HIGHEST_VERSION).contains(&level);
         can_migrate.then(|| Self { metadata_version: level, ..Self::default() })
     }

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::features::{version_level, version_name};
 use kr_kafka::finding::Severity;
-use kr_metadata::features::{version_level, version_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::release::Release;
 use kr_wire::ids::NodeId;
-
-use crate::release::Release;
 
 /// Key of the API LeaderAndIsr, which only brokers in ZooKeeper mode support.
 const LEADER_AND_ISR: i16 = 4;

@@ -9,10 +9,10 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 
 use jiff::civil::DateTime;
+use kr_kafka::release::Release;
 use kr_text::stream::TextStream;
 use serde_json::Value;
 
-use crate::release::Release;
 use crate::source::ReadError;
 
 /// Maximum length of a line in bytes.

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use kr_kafka::release::Release;
 use kr_migrate::checks::Facts;
 use kr_migrate::convert::Settings;
-use kr_migrate::release::Release;
 use kr_migrate::source::certificates::Certificate;
 use kr_migrate::source::disks::Disk;
 use kr_migrate::source::logs::Logs;

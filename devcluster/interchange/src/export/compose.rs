@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use kr_devcluster::NodeState;
-use kr_metadata::features;
+use kr_kafka::features;
 use kr_text::yaml::{self, Layout};
 use kr_wire::ids::NodeId;
 use serde_json::{Map, Value, json};

@@ -5,8 +5,9 @@
 use std::path::PathBuf;
 
 use kr_devcluster::NodeState;
+use kr_kafka::features;
 use kr_log::layout;
-use kr_metadata::{bootstrap, features, snapshot};
+use kr_metadata::{bootstrap, snapshot};
 use kr_text::shell;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 

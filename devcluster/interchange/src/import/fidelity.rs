@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 
+use kr_kafka::features::{self, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION};
 use kr_log::layout::{self, FileKind};
 use kr_metadata::ResourceType;
-use kr_metadata::features::{self, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION};
 use kr_wire::ids::NodeId;
 
 use super::directories::Directories;

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::{ADMIN, AdoptedNode, AdoptedNodes, Adoption, ClusterDir, SecureMode, Spec, State};
-use kr_metadata::features::gate;
+use kr_kafka::features::gate;
 use kr_node::Roles;
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::MetadataRecord;

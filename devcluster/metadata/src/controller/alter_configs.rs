@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -19,7 +20,6 @@ use super::outcome::collect;
 use super::{Call, Controller, Outcome, Refusal};
 use crate::configs::{self, Kind, list, validate_client_metrics, validate_group, validate_topic};
 use crate::image::ResourceType;
-use crate::topic_name;
 
 const MIN_ISR: &str = "min.insync.replicas";
 

@@ -1,5 +1,6 @@
 //! AssignReplicasToDirs (73) requests, with which a broker reports the log directories of its replicas (KIP-858).
 
+use kr_kafka::features::gate;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, PartitionId, TopicId};
 use kr_wire::messages::assign_replicas_to_dirs_response::{DirectoryData, PartitionData, TopicData};
@@ -8,7 +9,6 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use super::election::Target;
 use super::{Call, Controller, Outcome};
-use crate::features::gate;
 use crate::image::Broker;
 
 impl Controller {

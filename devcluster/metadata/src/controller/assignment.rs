@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::features::gate;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::metadata_records::{LeaderRecoveryState, PartitionRecord};
 
 use super::{Controller, Refusal};
-use crate::features::gate;
 use crate::image::Broker;
 use crate::placement::{Placer, UsableBroker};
 

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::message::StrBytes;
@@ -19,7 +20,6 @@ use crate::chance;
 use crate::configs::validate_topic;
 use crate::image::ResourceType;
 use crate::placement::Placer;
-use crate::topic_name;
 
 /// Records and intermediate results of a request.
 struct PendingTopics {

@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::features::gate;
 use kr_wire::ids::{DirectoryId, NodeId, PartitionId, TopicId};
 use kr_wire::metadata_records::{LeaderChange, LeaderRecoveryState, PartitionChangeRecord};
 
-use crate::features::gate;
 use crate::image::Partition;
 
 /// Replicas that may become the leader.

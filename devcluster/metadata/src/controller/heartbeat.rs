@@ -8,13 +8,13 @@
 //! | ControlledShutdown | ShutdownNow | All partitions have other leaders, and all active brokers know them. |
 //! | Fenced, Unfenced | ShutdownNow | The broker requests a shutdown, and is not the leader of any partition. |
 
+use kr_kafka::features::gate;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Offset};
 use kr_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
 use kr_wire::metadata_records::{BrokerRegistrationChangeRecord, MetadataRecord};
 
 use super::{Call, Controller, Outcome};
-use crate::features::gate;
 use crate::image::Broker;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

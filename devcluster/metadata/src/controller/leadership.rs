@@ -2,6 +2,7 @@
 //!
 //! The rules for elections are in [`election`](super::election).
 
+use kr_kafka::features::{MIN_METADATA_VERSION, gate};
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, PartitionId};
 use kr_wire::metadata_records::{
     BrokerRegistrationChangeRecord, FenceBrokerRecord, FencedChange, MetadataRecord, PartitionChangeRecord,
@@ -11,7 +12,6 @@ use kr_wire::metadata_records::{
 use super::Controller;
 use super::election::{Election, Rules, Target};
 use crate::configs::Scope;
-use crate::features::{MIN_METADATA_VERSION, gate};
 use crate::image::{Broker, Partition, Topic};
 
 /// Changes of brokers that affect partitions.

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use kr_kafka::features::{ELR_VERSION, METADATA_VERSION, gate};
 use kr_wire::ids::{BrokerEpoch, NodeId};
 use kr_wire::metadata_records::{
     AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, FeatureLevelRecord, MetadataRecord,
@@ -12,7 +13,6 @@ use kr_wire::metadata_records::{
 use kr_wire::time::{Mono, Now};
 
 use super::{Call, Controller, Outcome};
-use crate::features::{ELR_VERSION, METADATA_VERSION, gate};
 use crate::image::{Broker, Image};
 
 /// Times of the next periodic tasks.

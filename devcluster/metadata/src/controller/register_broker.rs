@@ -2,6 +2,7 @@
 //!
 //! Also UnregisterBroker (64), ControllerRegistration (70) and UnregisterController (94).
 
+use kr_kafka::features::{self, METADATA_VERSION, gate};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId};
 use kr_wire::messages::{
@@ -16,7 +17,6 @@ use kr_wire::metadata_records::{
 
 use super::leadership::BrokerEvent;
 use super::{Call, Controller, Outcome, Refusal};
-use crate::features::{self, METADATA_VERSION, gate};
 
 impl Controller {
     /// Registers a broker and returns its broker epoch.

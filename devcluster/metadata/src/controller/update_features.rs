@@ -5,6 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::features::{
+    self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
+};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -14,9 +17,6 @@ use kr_wire::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 use kr_wire::metadata_records::{ConfigRecord, FeatureLevelRecord, MetadataRecord};
 
 use super::{Call, Controller, Outcome, Refusal};
-use crate::features::{
-    self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
-};
 use crate::image::ResourceType;
 
 /// Kind of the metadata quorum, which determines `kraft.version`.

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_kafka::features::KRAFT_VERSION;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Uuid};
 use kr_wire::metadata_records::{
     BrokerRegistrationChangeRecord, Endpoint, FeatureRange, FencedChange, RegisterBrokerRecord,
@@ -12,7 +13,6 @@ use kr_wire::metadata_records::{
 };
 
 use super::ReplayError;
-use crate::features::KRAFT_VERSION;
 
 /// Registration of a broker (Kafka: `BrokerRegistration`).
 #[derive(Clone, Debug, PartialEq)]
@@ -54,7 +54,7 @@ impl Broker {
     }
 
     /// Returns true if the broker runs Apache Kafka 3.9 or newer, which registers with `kraft.version`, unlike
-    /// this program ([`crate::features::of_broker`]).
+    /// this program ([`kr_kafka::features::of_broker`]).
     pub fn is_apache_kafka(&self) -> bool {
         self.features.contains_key(KRAFT_VERSION)
     }

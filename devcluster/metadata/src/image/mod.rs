@@ -13,13 +13,12 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use kr_kafka::features;
 use kr_wire::ids::{BrokerEpoch, NodeId, PartitionId, ProducerId, TopicId, Uuid};
 use kr_wire::metadata_records::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, MetadataRecord,
     UserScramCredentialRecord,
 };
-
-use crate::features;
 
 pub use brokers::{Broker, ControllerNode};
 pub use configs::{Configs, ResourceType};

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_kafka::features::{self, gate};
 use kr_wire::ids::{BrokerEpoch, NodeId, TopicId};
 use kr_wire::metadata_records::{
     FeatureLevelRecord, LeaderRecoveryState, MetadataRecord, PartitionRecord, ProducerIdsRecord, TopicRecord,
 };
 
 use super::{Broker, ControllerNode, Image, Partition, Topic};
-use crate::features::{self, gate};
 
 /// Returns the value of a nullable field, which is null if the list is empty.
 fn nullable(nodes: &[NodeId]) -> Option<Vec<NodeId>> {

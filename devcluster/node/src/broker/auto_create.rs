@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kr_kafka::topic_name::{CLUSTER_METADATA, CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_metadata::Delta;
 use kr_metadata::image::Image;
-use kr_metadata::topic_name::{CLUSTER_METADATA, CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};

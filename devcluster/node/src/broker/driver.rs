@@ -1,7 +1,8 @@
 //! Connects the parts of a broker: runs their timers, and passes them new metadata, the results of their appends and the
 //! responses to their requests.
 
-use kr_metadata::{Delta, features, topic_name};
+use kr_kafka::{features, topic_name};
+use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
 

@@ -344,7 +344,7 @@ fn bootstrap_version(bootstrap: &[MetadataRecord]) -> i16 {
             }
             _ => None,
         })
-        .unwrap_or(kr_metadata::features::LATEST_METADATA_VERSION)
+        .unwrap_or(kr_kafka::features::LATEST_METADATA_VERSION)
 }
 
 /// Rejects a request because this node is not the active controller.

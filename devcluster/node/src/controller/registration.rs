@@ -1,6 +1,6 @@
 //! Registration of this node as a controller, which is repeated after each change of the quorum leader (KIP-919).
 
-use kr_metadata::features;
+use kr_kafka::features;
 use kr_wire::ids::Uuid;
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::ControllerRegistrationRequest;

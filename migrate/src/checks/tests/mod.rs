@@ -9,13 +9,13 @@ mod trees;
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::release::Release;
 use others::{level, log, state};
 use trees::tree;
 
 use super::*;
 use crate::convert::Settings;
 use crate::model::Model;
-use crate::release::Release;
 use crate::source::certificates::Certificate;
 use crate::source::disks::Disk;
 use crate::source::kafka::KafkaNode;

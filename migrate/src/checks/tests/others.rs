@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::release::Release;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::metadata_records::{
     ConfigRecord, FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord, UnregisterBrokerRecord,
@@ -11,7 +12,6 @@ use kr_wire::metadata_records::{
 use super::World;
 use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
-use crate::release::Release;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{KafkaLogDir, KafkaNode};

@@ -1,5 +1,8 @@
 //! Tests of finalizing feature levels.
 
+use kr_kafka::features::{
+    ELR_VERSION, GROUP_VERSION, KRAFT_VERSION, METADATA_VERSION, SHARE_VERSION, TRANSACTION_VERSION,
+};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::UpdateFeaturesRequest;
@@ -7,9 +10,6 @@ use kr_wire::messages::update_features_request::FeatureUpdateKey;
 
 use super::{TestCluster, s};
 use crate::controller::QuorumKind;
-use crate::features::{
-    ELR_VERSION, GROUP_VERSION, KRAFT_VERSION, METADATA_VERSION, SHARE_VERSION, TRANSACTION_VERSION,
-};
 use crate::image::ResourceType;
 
 const UPGRADE: i8 = 1;

@@ -14,6 +14,7 @@ mod topics;
 
 use std::time::Duration;
 
+use kr_kafka::features;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Offset, PartitionId, Uuid};
 use kr_wire::message::StrBytes;
@@ -27,8 +28,8 @@ use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::{Mono, Now};
 
 use super::{Call, Controller, ControllerConfig, Outcome};
+use crate::bootstrap;
 use crate::image::{Image, Partition};
-use crate::{bootstrap, features};
 
 const SESSION: Duration = Duration::from_secs(9);
 

@@ -3,7 +3,7 @@
 use kr_coordinator::topics_of;
 use kr_kafka::acl::AclOperation::{Alter, ClusterAction, Delete, Describe, IdempotentWrite, Write};
 use kr_kafka::acl::ResourceType;
-use kr_metadata::topic_name;
+use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};

@@ -7,7 +7,7 @@
 //! kips: 35, 511, 584, 1022, 1242
 //! left out: the intersection with the controller's versions (all nodes run the same program)
 
-use kr_metadata::features::KRAFT_VERSION;
+use kr_kafka::features::KRAFT_VERSION;
 use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -43,7 +43,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         state.stage.versions_sent();
     }
     let image = quorum.image();
-    let supported = kr_metadata::features::supported()
+    let supported = kr_kafka::features::supported()
         .into_iter()
         .filter(|(_, min, _)| *min > 0 || ctx.version >= FIRST_WITH_LEVEL_ZERO)
         .map(|(name, min, max)| {
@@ -57,7 +57,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         .iter()
         .map(|(name, level)| (name.as_str(), *level))
         // The cluster may have been created by an earlier release with features that are no longer supported.
-        .filter(|(name, _)| kr_metadata::features::is_served(name))
+        .filter(|(name, _)| kr_kafka::features::is_served(name))
         .chain(of_quorum)
         .map(|(name, level)| {
             FinalizedFeatureKey::default()

@@ -10,9 +10,9 @@
 
 use kr_kafka::acl::AclOperation::{CreateTokens, Describe, DescribeTokens};
 use kr_kafka::acl::ResourceType;
+use kr_kafka::features::gate;
 use kr_kafka::scram::token_hmac;
 use kr_metadata::controller::{Controller, Outcome};
-use kr_metadata::features::gate;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_delegation_token_response::{

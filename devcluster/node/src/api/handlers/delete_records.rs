@@ -8,8 +8,8 @@
 
 use std::time::Duration;
 
+use kr_kafka::topic_name;
 use kr_metadata::image::Image;
-use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::message::StrBytes;

@@ -6,9 +6,9 @@
 //! kips: 133, 226, 524, 569, 714, 848
 //! left out: loggers (a node has no log levels per class)
 
+use kr_kafka::topic_name;
 use kr_metadata::configs::DescribeOptions;
 use kr_metadata::image::ResourceType;
-use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_configs_request::DescribeConfigsResource;

@@ -46,7 +46,7 @@ pub(crate) fn handle(
 fn asks_for_metadata_log(request: &DescribeQuorumRequest) -> bool {
     match request.topics.as_slice() {
         [topic] => {
-            topic.topic_name.as_str() == kr_metadata::topic_name::CLUSTER_METADATA
+            topic.topic_name.as_str() == kr_kafka::topic_name::CLUSTER_METADATA
                 && matches!(topic.partitions.as_slice(), [partition] if partition.partition_index == 0)
         }
         _ => false,
@@ -75,7 +75,7 @@ fn described(raft: &Raft, view: &QuorumView, version: i16) -> DescribeQuorumResp
         .with_high_watermark(Offset::to_wire(view.high_watermark))
         .with_current_voters(replicas(&view.voters))
         .with_observers(replicas(&view.observers));
-    let name = TopicName(StrBytes::from_static_str(kr_metadata::topic_name::CLUSTER_METADATA));
+    let name = TopicName(StrBytes::from_static_str(kr_kafka::topic_name::CLUSTER_METADATA));
     let topic = TopicData::default().with_topic_name(name).with_partitions(vec![partition]);
     let mut response = DescribeQuorumResponse::default().with_error_message(None).with_topics(vec![topic]);
     if version >= FIRST_WITH_NODES {

@@ -7,8 +7,8 @@
 //! left out: nothing
 
 use kr_kafka::acl::{AclOperation, ResourceType};
+use kr_kafka::topic_name;
 use kr_metadata::image::{Image, Partition, Topic};
-use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::message::{ResponseKind, StrBytes};

@@ -7,7 +7,7 @@
 //! kips: 98, 699, 890, 932
 //! left out: nothing
 
-use kr_metadata::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
+use kr_kafka::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::find_coordinator_response::Coordinator;

@@ -9,7 +9,7 @@
 //! left out: nothing
 
 use kr_coordinator::{GroupRequest, split_offset_fetch};
-use kr_metadata::features::GROUP_VERSION;
+use kr_kafka::features::GROUP_VERSION;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::{

@@ -10,8 +10,8 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::acl::{AclOperation, ResourceType};
+use kr_kafka::topic_name;
 use kr_metadata::image::{Image, Partition, Topic};
-use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};

@@ -9,8 +9,8 @@
 
 use std::time::Duration;
 
+use kr_kafka::features::KRAFT_VERSION;
 use kr_metadata::Image;
-use kr_metadata::features::KRAFT_VERSION;
 use kr_raft::{
     AddVoterRequest, Endpoint, Refusal, RemoveVoterRequest, ReplicaKey, Request, Voter, VoterChangeError,
 };

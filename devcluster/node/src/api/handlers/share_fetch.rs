@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use kr_coordinator::{AcquireMode, AcquireRequest};
 use kr_kafka::acl::AclOperation;
-use kr_metadata::features::SHARE_VERSION;
+use kr_kafka::features::SHARE_VERSION;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};

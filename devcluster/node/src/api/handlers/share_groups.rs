@@ -8,7 +8,7 @@
 //! left out: nothing
 
 use kr_coordinator::GroupRequest;
-use kr_metadata::features::SHARE_VERSION;
+use kr_kafka::features::SHARE_VERSION;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{
     AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest,

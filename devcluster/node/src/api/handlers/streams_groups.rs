@@ -7,8 +7,8 @@
 //! left out: descriptions of topologies, which need a plugin in Apache Kafka
 
 use kr_coordinator::{GroupRequest, topics_of};
-use kr_metadata::features::STREAMS_VERSION;
-use kr_metadata::topic_name;
+use kr_kafka::features::STREAMS_VERSION;
+use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{StreamsGroupDescribeRequest, StreamsGroupHeartbeatRequest};
 

@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_coordinator::{
     AddPartitions, EndTransaction, Ending, Producer, TopicPartition, TxnRequest, TxnResponse,
 };
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_metadata::image::Image;
-use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 use kr_wire::messages::add_partitions_to_txn_request::{

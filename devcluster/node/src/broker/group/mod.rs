@@ -7,7 +7,8 @@ use kr_coordinator::{
     AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupRequest, GroupShard, Output, Replayed,
     ShareStateResult,
 };
-use kr_metadata::{Delta, topic_name};
+use kr_kafka::topic_name;
+use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
 use kr_wire::primitives::DecodeError;

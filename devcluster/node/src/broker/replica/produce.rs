@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kr_kafka::acl::{AclOperation, ResourceType};
+use kr_kafka::topic_name;
 use kr_log::{AppendError, Origin};
 use kr_metadata::image::Image;
-use kr_metadata::topic_name;
 use kr_wire::batch::BatchHeader;
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;

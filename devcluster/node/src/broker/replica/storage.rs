@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use kr_kafka::features::gate;
 use kr_log::{LogError, checkpoint, layout, partition_metadata};
-use kr_metadata::features::gate;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 

@@ -6,7 +6,8 @@
 use kr_coordinator::{
     AppendId, Replayed, ShareStateConfig, ShareStateOutput, ShareStateRequest, ShareStateShard, partition_for,
 };
-use kr_metadata::{Delta, topic_name};
+use kr_kafka::topic_name;
+use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{Offset, PartitionId, TopicId};
 use kr_wire::primitives::DecodeError;

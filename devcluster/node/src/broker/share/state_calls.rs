@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_coordinator::{ShareStateRequest, ShareStateResult};
-use kr_metadata::topic_name::SHARE_GROUP_STATE;
+use kr_kafka::topic_name::SHARE_GROUP_STATE;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;

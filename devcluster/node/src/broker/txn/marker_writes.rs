@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use kr_coordinator::GroupShard;
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_log::Origin;
-use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::batch::BatchBuilder;
 use kr_wire::control::{ControlRecord, EndTransactionMarker};
 use kr_wire::error_code::ErrorCode;

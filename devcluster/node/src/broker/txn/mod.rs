@@ -6,8 +6,9 @@
 //! 4. [`marker_calls`] sends the markers to the leaders of the partitions, where [`marker_writes`] appends them.
 
 use kr_coordinator::{AppendId, Replayed, TxnConfig, TxnOutput, TxnRequest, TxnShard, partition_for};
-use kr_metadata::features::TRANSACTION_VERSION;
-use kr_metadata::{Delta, topic_name};
+use kr_kafka::features::TRANSACTION_VERSION;
+use kr_kafka::topic_name;
+use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 use kr_wire::primitives::DecodeError;

@@ -1,7 +1,7 @@
 //! Offsets that are committed in a transaction, after its coordinator has confirmed the partition of the group.
 
 use kr_coordinator::{GroupRequest, Producer};
-use kr_metadata::topic_name::CONSUMER_OFFSETS;
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::topic_ref::TopicRef;
 

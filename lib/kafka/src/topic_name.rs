@@ -51,15 +51,15 @@ pub fn is_internal(name: &str) -> bool {
 }
 
 /// True on systems whose default file system ignores case. There, `Orders` and `orders` would share their directories.
-pub(crate) const FILE_NAMES_IGNORE_CASE: bool = cfg!(target_os = "macos");
+pub const FILE_NAMES_IGNORE_CASE: bool = cfg!(target_os = "macos");
 
 /// Returns true if another name could collide with this one: in metrics, where '.' equals '_', or in the file system.
-pub(crate) fn may_collide(name: &str) -> bool {
+pub fn may_collide(name: &str) -> bool {
     FILE_NAMES_IGNORE_CASE || name.contains(['.', '_'])
 }
 
 /// Returns a key that is equal for colliding names.
-pub(crate) fn collision_key(name: &str) -> String {
+pub fn collision_key(name: &str) -> String {
     normalized(name, FILE_NAMES_IGNORE_CASE)
 }
 

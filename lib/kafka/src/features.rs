@@ -1,6 +1,6 @@
 //! Levels of `metadata.version`, and the other features of a cluster with their levels and defaults.
 //!
-//! The rules for changing levels are in `controller::update_features`.
+//! The rules for changing levels belong to the controller.
 
 /// Feature that determines the available metadata records.
 pub const METADATA_VERSION: &str = "metadata.version";
