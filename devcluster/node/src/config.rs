@@ -259,8 +259,8 @@ impl NodeConfig {
 /// # Errors
 /// `None` if the property is unknown, or a message if the value is invalid.
 pub fn check_property(name: &str, value: &str) -> Result<bool, Option<String>> {
-    let of_listener = kr_metadata::configs::listener_key(name);
-    let key = kr_metadata::configs::broker_key(of_listener.unwrap_or(name)).ok_or(None)?;
+    let of_listener = kr_kafka::configs::listener_key(name);
+    let key = kr_kafka::configs::broker_key(of_listener.unwrap_or(name)).ok_or(None)?;
     key.check(value).map_err(|bad| {
         let value = bad.value.unwrap_or_default();
         Some(format!("property {name} cannot be {value:?}: {}", bad.reason))
@@ -301,7 +301,7 @@ macro_rules! settings {
     ) => {
         /// Properties that the node itself uses, read once at startup.
         ///
-        /// Topic configs can change at runtime, so they are read through `kr_metadata::configs` instead.
+        /// Topic configs can change at runtime, so they are read through `kr_kafka::configs` instead.
         #[derive(Clone, Debug)]
         pub struct Settings {
             $(#[doc = concat!("`", $property, "`")] pub $name: $type,)*

@@ -3,6 +3,7 @@
 //! The crate is pure: it has no I/O, no clock and no source of randomness.
 
 pub mod acl;
+pub mod configs;
 pub mod features;
 pub mod finding;
 pub mod jaas;

@@ -3,8 +3,8 @@
 //! In both modes, brokers read the configs of their topics at startup and exit on an invalid value. Unknown keys are
 //! ignored until the topic is altered.
 
+use kr_kafka::configs;
 use kr_kafka::finding::{Severity, Symptom};
-use kr_metadata::configs;
 
 use super::{Check, Facts, Input, Rule, Step};
 use crate::java;

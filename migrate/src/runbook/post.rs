@@ -1,9 +1,10 @@
 //! Cleanup after a migration: leftovers in ZooKeeper, settings without effect, features to upgrade, and settings that
 //! 4.0 rejects (KIP-1030, KAFKA-18136).
 
+use kr_kafka::configs;
 use kr_kafka::features::{METADATA_VERSION, version_name};
 use kr_kafka::finding::Severity;
-use kr_metadata::{ResourceType, configs};
+use kr_metadata::ResourceType;
 use kr_text::count::counted;
 use kr_text::shell::{operand, word};
 use schemars::JsonSchema;

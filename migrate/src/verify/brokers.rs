@@ -11,7 +11,7 @@ use kr_client::admin::{
     Acl, ConfigEntry, ConfigSource, ConfigTarget, QuotaEntity, QuotaValues, ScramCredential,
 };
 use kr_client::cluster_view::Topic;
-use kr_metadata::configs::{self, Kind, Update};
+use kr_kafka::configs::{self, Kind, Update};
 use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;

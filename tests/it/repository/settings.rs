@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use kr_metadata::configs::{GROUP_KEYS, Key, TOPIC_KEYS, UNDESCRIBED_BROKER_KEYS, broker_keys};
+use kr_kafka::configs::{GROUP_KEYS, Key, TOPIC_KEYS, UNDESCRIBED_BROKER_KEYS, broker_keys};
 
 use crate::generated::check_page;
 use crate::tree::files;

@@ -6,8 +6,7 @@
 use std::path::Path;
 
 use kr_devcluster::NodeState;
-use kr_kafka::jaas;
-use kr_metadata::configs;
+use kr_kafka::{configs, jaas};
 use kr_migrate::source::properties::{Listener, Properties};
 use kr_node::{ListenerConfig, SecurityProtocol};
 

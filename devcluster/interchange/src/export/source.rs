@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use kr_devcluster::{
     ADMIN, ClusterDir, Login, PlanError, SecureMode, SecurityDir, State, UpError, hand_over,
 };
+use kr_kafka::configs;
 use kr_kafka::quota::ENFORCE_QUOTAS;
-use kr_metadata::{Image, ResourceType, configs};
+use kr_metadata::{Image, ResourceType};
 use kr_node::{ListenerConfig, Listeners};
 use kr_text::shell;
 

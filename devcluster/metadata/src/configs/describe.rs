@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::configs::{
+    CLIENT_METRICS_KEYS, GROUP_KEYS, Key, REMOVED_TOPIC_KEYS, TOPIC_KEYS, Update, broker_key, broker_keys,
+    listener_key,
+};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 
-use super::key::{Key, Update};
+use super::Scope;
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
-use super::{
-    CLIENT_METRICS_KEYS, GROUP_KEYS, REMOVED_TOPIC_KEYS, Scope, TOPIC_KEYS, broker_key, broker_keys,
-    listener_key,
-};
 use crate::controller::Refusal;
 use crate::image::ResourceType;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::configs::{broker_key, topic_key};
 use kr_wire::ids::NodeId;
 
-use super::{broker_key, topic_key};
 use crate::image::{Configs, ResourceType};
 
 /// Dynamic configs, together with the static configs of a node.

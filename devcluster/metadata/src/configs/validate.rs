@@ -5,8 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use super::key::{InvalidValue, Update};
-use super::{CLIENT_METRICS_KEYS, GROUP_KEYS, Scope, broker_key, list, listener_key, topic_key};
+use kr_kafka::configs::{
+    CLIENT_METRICS_KEYS, GROUP_KEYS, InvalidValue, Update, broker_key, list, listener_key, topic_key,
+};
+
+use super::Scope;
 
 /// Validates all configs of a topic after a change.
 ///

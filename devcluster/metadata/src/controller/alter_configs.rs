@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::configs::{self, Kind, list};
 use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
@@ -18,7 +19,7 @@ use kr_wire::metadata_records::{ClearElrRecord, ConfigRecord, MetadataRecord};
 
 use super::outcome::collect;
 use super::{Call, Controller, Outcome, Refusal};
-use crate::configs::{self, Kind, list, validate_client_metrics, validate_group, validate_topic};
+use crate::configs::{validate_client_metrics, validate_group, validate_topic};
 use crate::image::ResourceType;
 
 const MIN_ISR: &str = "min.insync.replicas";

@@ -226,7 +226,7 @@ impl Controller {
         pending: &mut PendingTopics,
     ) -> Vec<CreatableTopicConfigs> {
         let describe = || {
-            let entry = |(key, value, source): (&'static crate::configs::Key, String, i8)| {
+            let entry = |(key, value, source): (&'static kr_kafka::configs::Key, String, i8)| {
                 CreatableTopicConfigs::default()
                     .with_name(StrBytes::from(key.name))
                     .with_value(Some(text(&value)))

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 
+use kr_kafka::configs::list;
 use kr_kafka::quota::ENFORCE_QUOTAS;
-use kr_metadata::configs::list;
 
 use super::login::{ListenerError, ListenerProperties, SaslSettings, TlsSettings};
 use crate::event::{BROKER_LISTENER, CONTROLLER_LISTENER, EXTERNAL_LISTENER};

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kr_kafka::configs::{broker_key, list};
 use kr_kafka::jaas::{self, JaasEntry};
 use kr_kafka::scram::Hash;
-use kr_metadata::configs::{broker_key, list};
 
 use super::principal_rules::PrincipalRules;
 

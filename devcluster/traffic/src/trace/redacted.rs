@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::consumer_protocol::{decode_assignment, decode_subscription};
-use kr_metadata::configs::{CLIENT_METRICS_KEYS, GROUP_KEYS, broker_key, listener_key, topic_key};
+use kr_kafka::configs::{CLIENT_METRICS_KEYS, GROUP_KEYS, broker_key, listener_key, topic_key};
 use kr_wire::display_value::DisplayValue;
 use kr_wire::ids::{TopicId, parse_uuid_text};
 use serde_json::{Map, Value, json};

@@ -1,7 +1,7 @@
 //! The settings that a stand-in may keep. This is an allow-list: a setting stays only if it is known to Kafka and cannot
 //! make a node connect anywhere or write outside the rehearsal.
 
-use kr_metadata::configs::Kind;
+use kr_kafka::configs::Kind;
 use kr_migrate::password::is_password;
 use kr_migrate::source::properties::{has_placeholder, keys};
 

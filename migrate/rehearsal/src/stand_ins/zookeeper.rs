@@ -6,7 +6,7 @@ use std::num::NonZeroU32;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kr_metadata::configs::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
+use kr_kafka::configs::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
 use kr_migrate::model::Model;
 use kr_migrate::tree::{Acl, Stat, Tree};
 use ring::{digest, hmac, pbkdf2};

@@ -1,7 +1,7 @@
 //! Dynamic configs of a node as Kafka reads them: decrypted, and without the settings that it ignores.
 
 use kr_client::options::Secret;
-use kr_metadata::configs::Update;
+use kr_kafka::configs::Update;
 
 use crate::model::{Config, DEFAULT_ENTITY, Model};
 use crate::password::{decode, is_password};

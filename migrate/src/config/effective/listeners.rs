@@ -2,7 +2,7 @@
 //!
 //! A listener reads its SASL and TLS settings once, when it is created. Later it only reloads keystores and truststores.
 
-use kr_metadata::configs::Update;
+use kr_kafka::configs::Update;
 
 use super::dynamic::{LISTENER_LIMITS, is_store_setting};
 use super::runtime::kept_listeners;

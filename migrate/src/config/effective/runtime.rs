@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_metadata::configs::Update;
+use kr_kafka::configs::Update;
 
 use super::dynamic::{DynamicConfig, LISTENER_LIMITS, is_store_setting};
 use super::startup::uses_tls;

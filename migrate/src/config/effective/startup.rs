@@ -220,7 +220,7 @@ pub fn listener_violations(node: &Properties) -> Vec<Violation> {
 /// Returns the enabled SASL mechanisms of a listener.
 pub(super) fn mechanisms<'a>(node: &'a Properties, listener: &str) -> Vec<&'a str> {
     let list = node.or_default(&node.listener_key(listener, "sasl.enabled.mechanisms"));
-    kr_metadata::configs::list(list.unwrap_or_default()).collect()
+    kr_kafka::configs::list(list.unwrap_or_default()).collect()
 }
 
 pub(super) fn uses_sasl(node: &Properties, listener: &str) -> bool {

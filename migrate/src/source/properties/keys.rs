@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use kr_metadata::configs::{self, Key, Kind, Rule, Update};
+use kr_kafka::configs::{self, Key, Kind, Rule, Update};
 
 const TABLE: &str = include_str!("../../../data/broker-keys.tsv");
 const REMOVED: &str = include_str!("../../../data/removed-keys.txt");

@@ -1,5 +1,6 @@
 //! Tests of creating and deleting topics and adding partitions.
 
+use kr_kafka::configs::TOPIC_KEYS;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
@@ -9,7 +10,6 @@ use kr_wire::messages::{CreatePartitionsRequest, CreateTopicsRequest, DeleteTopi
 use kr_wire::metadata_records::MetadataRecord;
 
 use super::{TestCluster, assigned, broker_ids, name, nodes, placed, s};
-use crate::configs::TOPIC_KEYS;
 use crate::image::ResourceType;
 
 fn code(

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use kr_metadata::configs::list;
+use kr_kafka::configs::list;
 use kr_wire::ids::NodeId;
 
 use super::partition::Partition;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use kr_coordinator::ShareConfig;
+use kr_kafka::configs::{GROUP_KEYS, iso_duration};
 use kr_kafka::features::{SHARE_LEVEL_WITH_DEAD_LETTERS, SHARE_VERSION};
 use kr_metadata::ResourceType;
-use kr_metadata::configs::{GROUP_KEYS, iso_duration};
 
 use crate::view::ClusterView;
 

@@ -96,7 +96,7 @@ pub struct InvalidValue {
 
 impl InvalidValue {
     /// Creates an error for a combination of keys. The reason must contain their names.
-    pub(crate) fn because(reason: impl Into<String>) -> Self {
+    pub fn because(reason: impl Into<String>) -> Self {
         Self { key: String::new(), value: None, reason: reason.into() }
     }
 }

@@ -1,0 +1,18 @@
+//! Config keys of topics, brokers, groups and client metrics, with their types, defaults and valid values.
+//!
+//! The tables follow the newest supported release. Looking up the effective value of a key is up to the broker.
+
+mod broker_keys;
+mod key;
+mod resource_keys;
+mod topic_keys;
+
+pub use broker_keys::{UNDESCRIBED_BROKER_KEYS, broker_key, broker_keys, listener_key};
+pub use key::{InvalidValue, Key, Kind, Rule, Update, iso_duration, list};
+pub use resource_keys::{CLIENT_METRICS_KEYS, GROUP_KEYS};
+pub use topic_keys::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
+
+/// Returns the topic key with this name.
+pub fn topic_key(name: &str) -> Option<&'static Key> {
+    TOPIC_KEYS.iter().find(|key| key.name == name)
+}
