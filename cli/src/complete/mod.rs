@@ -7,7 +7,6 @@
 //! zsh, fish and Elvish quote a candidate when they insert it. For Bash and PowerShell, `kr` quotes it.
 
 mod bash;
-mod configs;
 mod line;
 mod names;
 

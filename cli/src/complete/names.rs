@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::options::properties;
+use kr_kafka::configs::TOPIC_KEYS;
 use kr_registry::{Deleted, Registry};
 
-use super::configs;
 use crate::args::GlobalArgs;
 use crate::config::{Config, SecretResolver, Store, store};
 use crate::environment::Environment;
@@ -63,8 +63,8 @@ impl Source {
     pub(super) fn names(&self, kind: Kind) -> Vec<String> {
         match kind {
             Kind::Context => self.contexts().unwrap_or_default(),
-            Kind::TopicConfig => configs::TOPIC.iter().map(|key| (*key).to_owned()).collect(),
-            Kind::TopicConfigValue => configs::TOPIC.iter().map(|key| format!("{key}=")).collect(),
+            Kind::TopicConfig => topic_configs(""),
+            Kind::TopicConfigValue => topic_configs("="),
             Kind::Condition => CONDITIONS.map(str::to_owned).into(),
             Kind::ClientProperty => {
                 let keys = properties::known().flat_map(properties::Property::names);
@@ -159,6 +159,13 @@ fn cache_names(file: &Path, names: &[String]) -> std::io::Result<()> {
     let beside = file.with_extension(std::process::id().to_string());
     fs::write(&beside, names.join("\n"))?;
     fs::rename(&beside, file)
+}
+
+/// Returns the names of topic configs in alphabetical order, each with a suffix.
+fn topic_configs(suffix: &str) -> Vec<String> {
+    let mut names: Vec<String> = TOPIC_KEYS.iter().map(|key| format!("{}{suffix}", key.name)).collect();
+    names.sort_unstable();
+    names
 }
 
 #[cfg(test)]
