@@ -126,6 +126,14 @@ fn chosen_ids_and_feature_levels_have_their_effect() {
 }
 
 #[test]
+fn metadata_version_may_be_a_release_with_a_patch_version() {
+    let user = User::new();
+    up(&user, "-n 1 --metadata-version 3.9.2");
+    let features = user.done(&words("feature list"));
+    assert!(features.contains("3.9-IV0"), "{features}");
+}
+
+#[test]
 fn settings_come_from_files_and_variables_only_on_request() {
     let user = User::new();
     let file = user.home.path().join("server.properties");

@@ -66,11 +66,9 @@ pub use crate::secure::{
     write_login,
 };
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
-pub use crate::spec::profile_name;
 pub use crate::spec::secure_mode::{ADMIN, CertificateDefect, SecureMode};
 pub use crate::spec::{
-    BadTopic, KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, RegistryChoice, Spec, TopicSpec,
-    is_valid_name,
+    BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, profile_name,
 };
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};

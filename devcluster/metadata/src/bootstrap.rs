@@ -56,13 +56,12 @@ pub fn first_records(
     Ok([&records_with(version, &chosen, &[])[..], more].concat())
 }
 
-/// Parses the level of a feature. `metadata.version` also takes a name such as `3.9` or `4.1-IV0`.
+/// Parses the level of a feature. `metadata.version` also takes a name such as `3.9`, `3.9.2` or `4.1-IV0`.
 ///
 /// # Errors
 /// The feature is unknown, or this program does not support the level.
 pub fn parse_feature_level(name: &str, text: &str) -> Result<i16, String> {
-    let by_name = || features::version_level(text).filter(|_| name == METADATA_VERSION);
-    check_level(name, text.parse().ok().or_else(by_name), text)
+    check_level(name, features::parse_level(name, text), text)
 }
 
 /// Checks the feature levels of a new cluster.
@@ -149,6 +148,7 @@ mod tests {
     #[test]
     fn feature_level_is_a_number_or_the_name_of_a_metadata_version() {
         assert_eq!(parse_feature_level("metadata.version", "3.9"), Ok(21));
+        assert_eq!(parse_feature_level("metadata.version", "3.9.2"), Ok(21));
         assert_eq!(parse_feature_level("metadata.version", "25"), Ok(25));
         assert_eq!(parse_feature_level("group.version", "0"), Ok(0));
         let error = |name, text| parse_feature_level(name, text).unwrap_err();

@@ -2,6 +2,8 @@
 //!
 //! The rules for changing levels belong to the controller.
 
+use crate::release::Release;
+
 /// Feature that determines the available metadata records.
 pub const METADATA_VERSION: &str = "metadata.version";
 /// Feature for eligible leader replicas (KIP-966).
@@ -147,16 +149,64 @@ pub fn version_name(level: i16) -> Option<&'static str> {
     VERSIONS.iter().find(|v| v.level == level).map(|v| v.name)
 }
 
-/// Returns the level for a name of `metadata.version`. A release such as `4.1` means its last level.
+/// Returns the level of `metadata.version` for a name such as `4.1-IV0`. A release such as `4.1` or `4.1.2` means its
+/// last level.
 pub fn version_level(name: &str) -> Option<i16> {
-    let release = |v: &&Version| v.name.split('-').next() == Some(name);
-    let known = || VERSIONS.iter().filter(|v| v.level <= LATEST_METADATA_VERSION);
-    known().find(|v| v.name == name).or_else(|| known().rfind(release)).map(|v| v.level)
+    let line = name.parse::<Release>().ok().map(|release| format!("{}.{}", release.major, release.minor));
+    let line = line.as_deref().unwrap_or(name);
+    let is_meant = |version: &&Version| version.name.eq_ignore_ascii_case(name) || version.release() == line;
+    VERSIONS.iter().rfind(is_meant).map(|version| version.level)
 }
 
-/// Returns true if a downgrade loses metadata, because record formats changed between the two levels.
+/// Returns each supported release with its last level, in ascending order: `("4.1", 27)`.
+pub fn releases() -> impl Iterator<Item = (&'static str, i16)> {
+    let by_release = VERSIONS.chunk_by(|one, other| one.release() == other.release());
+    let last = by_release.filter_map(<[Version]>::last).filter(|last| last.level >= MIN_METADATA_VERSION);
+    last.map(|last| (last.release(), last.level))
+}
+
+/// Parses the level of a feature: a number, or for `metadata.version` also anything that [`version_level`] accepts.
+pub fn parse_level(feature: &str, text: &str) -> Option<i16> {
+    let number = text.parse().ok().filter(|level| *level >= 0);
+    number.or_else(|| version_level(text).filter(|_| feature == METADATA_VERSION))
+}
+
+/// Splits `NAME=LEVEL` into the feature and the text of its level.
+///
+/// # Errors
+/// The text has no `=`.
+pub fn split_name_and_level(text: &str) -> Result<(&str, &str), String> {
+    let (name, level) = text.split_once('=').ok_or_else(|| format!("`{text}` is not NAME=LEVEL"))?;
+    Ok((name.trim(), level.trim()))
+}
+
+/// Returns true if a downgrade loses metadata, because record formats changed between the two levels. An unknown level
+/// counts as a change.
 pub fn downgrade_loses_metadata(from: i16, to: i16) -> bool {
-    VERSIONS.iter().any(|v| v.changed && to < v.level && v.level <= from)
+    let is_unchanged = |level| VERSIONS.iter().any(|version| version.level == level && !version.changed);
+    !(to..from).all(|below| is_unchanged(below + 1))
+}
+
+/// Returns the levels of all features in a new cluster, in the order of `kafka-features version-mapping`.
+pub fn default_levels(metadata_version: i16) -> Vec<(&'static str, i16)> {
+    let names =
+        [KRAFT_VERSION, TRANSACTION_VERSION, GROUP_VERSION, ELR_VERSION, SHARE_VERSION, STREAMS_VERSION];
+    let others = names.into_iter().filter_map(feature).map(|f| (f.name, f.default_level(metadata_version)));
+    std::iter::once((METADATA_VERSION, metadata_version)).chain(others).collect()
+}
+
+/// Returns the features and minimum levels that a level depends on, as `kafka-features feature-dependencies` does.
+pub fn dependencies(name: &str, level: i16) -> Vec<(&'static str, i16)> {
+    // Kafka declares no dependency for `kraft.version`, because the quorum manages that feature.
+    let dependent = feature(name).filter(|f| level > 0 && f.needs > 0 && f.name != KRAFT_VERSION);
+    dependent.map(|f| (METADATA_VERSION, f.needs)).into_iter().collect()
+}
+
+impl Version {
+    /// Returns the release without the internal version: `4.1`.
+    fn release(&self) -> &'static str {
+        self.name.split_once('-').map_or(self.name, |(release, _)| release)
+    }
 }
 
 impl Feature {
@@ -207,6 +257,63 @@ mod tests {
     }
 
     #[test]
+    fn release_may_have_a_patch_version_and_a_suffix() {
+        for text in ["3.9", "3.9.2", "3.9.2-ccs", "3.9-IV0", "3.9-iv0"] {
+            assert_eq!(parse_level(METADATA_VERSION, text), Some(21), "{text}");
+        }
+        for text in ["2.8", "4", "4.1.x", "4.1.", "4.1-IV9", "9.9"] {
+            assert_eq!(version_level(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn releases_have_their_last_level() {
+        let (names, levels): (Vec<&str>, Vec<i16>) = releases().unzip();
+        assert_eq!(names.join(" "), "3.3 3.4 3.5 3.6 3.7 3.8 3.9 4.0 4.1 4.2 4.3 4.4");
+        assert_eq!(levels, [7, 8, 11, 14, 19, 20, 21, 25, 27, 29, 30, 33]);
+    }
+
+    #[test]
+    fn every_feature_has_a_default_level() {
+        assert_eq!(default_levels(LATEST_METADATA_VERSION).len(), FEATURES.len() + 1);
+    }
+
+    #[test]
+    fn only_enabled_eligible_leader_replicas_have_a_dependency() {
+        assert_eq!(dependencies(ELR_VERSION, 1), [(METADATA_VERSION, 23)]);
+        for (name, level) in [(ELR_VERSION, 0), (KRAFT_VERSION, 1), (GROUP_VERSION, 1)] {
+            assert_eq!(dependencies(name, level), [], "{name}");
+        }
+    }
+
+    /// Output of `kafka-features version-mapping --release-version 4.1` in Kafka 4.1.2.
+    #[test]
+    fn a_new_cluster_of_4_1_has_these_levels() {
+        assert_eq!(
+            default_levels(27),
+            [
+                ("metadata.version", 27),
+                ("kraft.version", 1),
+                ("transaction.version", 2),
+                ("group.version", 1),
+                ("eligible.leader.replicas.version", 1),
+                ("share.version", 0),
+                ("streams.version", 0),
+            ]
+        );
+    }
+
+    /// Output of `kafka-features version-mapping` in Kafka 4.4.0.
+    #[test]
+    fn share_version_of_a_new_cluster_follows_its_release() {
+        for (release, share) in [("4.1", 0), ("4.2", 1), ("4.3", 1), ("4.4", 2)] {
+            let levels = default_levels(version_level(release).unwrap());
+            assert!(levels.contains(&("share.version", share)), "{release}: {levels:?}");
+        }
+        assert_eq!(version_level("4.4.0"), Some(33));
+    }
+
+    #[test]
     fn default_feature_levels_depend_on_the_metadata_version() {
         let level = |name, mv| feature(name).unwrap().default_level(mv);
         assert_eq!(level(ELR_VERSION, 25), 0);
@@ -243,5 +350,6 @@ mod tests {
         assert!(!downgrade_loses_metadata(19, 17));
         assert!(!downgrade_loses_metadata(31, 30));
         assert!(downgrade_loses_metadata(33, 32));
+        assert!(downgrade_loses_metadata(34, 33), "an unknown level may have changed anything");
     }
 }

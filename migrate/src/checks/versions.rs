@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_kafka::features::{version_level, version_name};
+use kr_kafka::features::{METADATA_VERSION, version_level, version_name};
 use kr_kafka::finding::{Severity, Symptom};
 
 use super::{Check, Facts, Input, Rule, Step, some};
@@ -139,7 +139,7 @@ fn protocol_of<'a>(reported: impl IntoIterator<Item = (String, Option<&'a str>)>
 fn metadata_version(facts: &Facts<'_>) -> Option<i16> {
     match facts.metadata_log {
         Some(log) => LogFacts::of(log).metadata_version,
-        None => facts.controllers().find_map(|node| node.features.get("metadata.version").copied()),
+        None => facts.controllers().find_map(|node| node.features.get(METADATA_VERSION).copied()),
     }
 }
 
@@ -152,13 +152,13 @@ fn level(facts: &Facts<'_>) -> Vec<Symptom> {
     let wanted = facts.settings.metadata_version;
     let other = metadata_version(facts).filter(|level| *level != wanted);
     let symptom =
-        |level| Symptom::of("metadata.version", format!("{}, but {} is planned", name(level), name(wanted)));
+        |level| Symptom::of(METADATA_VERSION, format!("{}, but {} is planned", name(level), name(wanted)));
     other.map(symptom).into_iter().collect()
 }
 
 fn transactions(facts: &Facts<'_>) -> Vec<Symptom> {
     let low = metadata_version(facts).filter(|level| *level < TRANSACTIONS);
-    low.map(|level| Symptom::of("metadata.version", name(level))).into_iter().collect()
+    low.map(|level| Symptom::of(METADATA_VERSION, name(level))).into_iter().collect()
 }
 
 fn message_format(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::features::METADATA_VERSION;
 use kr_wire::metadata_records::{FencedChange, MetadataRecord};
 
 use crate::source::metadata_log::MetadataLog;
@@ -127,7 +128,7 @@ impl LogFacts {
                     self.aborted_copies += 1;
                     self.migration = self.before_copy;
                 }
-                MetadataRecord::FeatureLevel(level) if level.name == "metadata.version" => {
+                MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION => {
                     self.metadata_version = Some(level.feature_level);
                 }
                 MetadataRecord::RegisterController(controller) => {

@@ -1,7 +1,8 @@
 //! Broker configs that affect authorization in addition to the ACLs, as far as they are readable.
 
-use kr_client::admin::{ConfigEntry, ConfigTarget, METADATA_VERSION, ResourceType};
+use kr_client::admin::{ConfigEntry, ConfigTarget, ResourceType};
 use kr_client::{Client, Route};
+use kr_kafka::features::METADATA_VERSION;
 
 use super::rules::principal;
 

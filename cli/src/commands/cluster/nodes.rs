@@ -2,6 +2,7 @@
 //! are registered but gone, which block feature upgrades.
 
 use kr_client::admin::{Node, Nodes};
+use kr_kafka::features::METADATA_VERSION;
 
 use crate::commands::prelude::*;
 
@@ -90,7 +91,7 @@ impl ClusterNodeRow {
     }
 
     fn metadata(&self) -> String {
-        let is_metadata = |range: &&FeatureRange| range.name == "metadata.version";
+        let is_metadata = |range: &&FeatureRange| range.name == METADATA_VERSION;
         let range = self.features.as_ref().and_then(|ranges| ranges.iter().find(is_metadata));
         range.map_or("-".to_owned(), |range| format!("{}-{}", range.min, range.max))
     }

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_devcluster::{
-    AdvertisedAddress, KRAFT_VERSION, Layout, METADATA_VERSION, Profile, Spec, State, TopicSpec,
-    parse_feature_level, too_few_brokers, without_effect,
+    AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_feature_level, too_few_brokers,
+    without_effect,
 };
+use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
 
 use super::foreign_settings::ForeignSettingsArgs;
 use super::registry_args::RegistryArgs;
@@ -126,8 +127,8 @@ pub enum ProfileArg {
 }
 
 fn feature_level(text: &str) -> Result<(String, i16), String> {
-    let (name, level) = text.split_once('=').ok_or_else(|| format!("`{text}` is not NAME=LEVEL"))?;
-    Ok((name.trim().to_owned(), parse_feature_level(name.trim(), level.trim())?))
+    let (name, level) = split_name_and_level(text)?;
+    Ok((name.to_owned(), parse_feature_level(name, level)?))
 }
 
 fn sorted_ids(set: Option<&BrokerSet>) -> Vec<i32> {

@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 
 use kr_client::Route;
-use kr_client::admin::{METADATA_VERSION, UpgradeType, changes_metadata, dependencies, mapping};
+use kr_client::admin::UpgradeType;
+use kr_kafka::features::{
+    KRAFT_VERSION, METADATA_VERSION, default_levels, dependencies, downgrade_loses_metadata,
+};
 
 use super::{feature_level, format_level, release};
 use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
-
-/// Feature that is changed only if it is named explicitly, because it converts a static quorum into a dynamic one.
-const KRAFT_VERSION: &str = "kraft.version";
 
 /// Which levels.
 #[derive(Debug, Args)]
@@ -129,7 +129,11 @@ fn of_release(release: i16, levels: &BTreeMap<String, i16>, kind: UpgradeType) -
         *name != KRAFT_VERSION
             && now.is_some_and(|now| if kind == UpgradeType::Upgrade { level > now } else { level < now })
     };
-    mapping(release).into_iter().filter(goes_right).map(|(name, level)| (name.to_owned(), level)).collect()
+    default_levels(release)
+        .into_iter()
+        .filter(goes_right)
+        .map(|(name, level)| (name.to_owned(), level))
+        .collect()
 }
 
 fn rows(
@@ -186,8 +190,8 @@ fn plan(rows: &[FeatureChangeRow], kind: UpgradeType) -> Plan<'static> {
         })
         .collect();
     let metadata = rows.iter().find(|row| row.name == METADATA_VERSION);
-    let is_one_way =
-        metadata.is_some_and(|row| changes_metadata(row.before.min(row.after), row.before.max(row.after)));
+    let is_one_way = metadata
+        .is_some_and(|row| downgrade_loses_metadata(row.before.max(row.after), row.before.min(row.after)));
     let is_upgrade = kind == UpgradeType::Upgrade;
     if is_upgrade && is_one_way {
         effects.push("the metadata format changes: this cannot be undone".to_owned());

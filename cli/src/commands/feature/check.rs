@@ -1,7 +1,8 @@
 //! `kr feature check`: lists the nodes that do not support the levels of a release. This includes ghosts, because the
 //! controller uses the versions in the registrations, and a lost node never updates its own.
 
-use kr_client::admin::{METADATA_VERSION, Node};
+use kr_client::admin::Node;
+use kr_kafka::features::METADATA_VERSION;
 
 use super::{format_level, release};
 use crate::commands::cluster::nodes::note_unknown_registrations;

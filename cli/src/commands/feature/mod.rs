@@ -5,7 +5,7 @@ mod check;
 mod list;
 mod tables;
 
-use kr_client::admin::{METADATA_VERSION, metadata_level};
+use kr_kafka::features::{self, METADATA_VERSION, version_name};
 
 use crate::commands::prelude::*;
 
@@ -47,7 +47,7 @@ pub async fn run(command: FeatureCommand, context: &mut Context) -> Result<Exit,
 
 /// Returns the name of a level, such as `4.1-IV1`, if it has one.
 fn level_name(feature: &str, level: i16) -> Option<&'static str> {
-    if feature == METADATA_VERSION { metadata_level(level).map(|level| level.name) } else { None }
+    if feature == METADATA_VERSION { version_name(level) } else { None }
 }
 
 /// Formats a level with its name, if it has one.
@@ -57,17 +57,16 @@ fn format_level(feature: &str, level: i16) -> String {
 
 /// Parses `NAME=LEVEL`. The level of `metadata.version` may also be a release or a version name such as `4.1-IV1`.
 fn feature_level(text: &str) -> Result<(String, i16), String> {
-    let (name, level) = text.split_once('=').ok_or_else(|| format!("`{text}` is not NAME=LEVEL"))?;
-    let number = level.parse::<i16>().ok().filter(|level| *level >= 0);
-    let number = number.or_else(|| (name == METADATA_VERSION).then(|| release(level).ok()).flatten());
+    let (name, level) = features::split_name_and_level(text)?;
+    let number = features::parse_level(name, level);
     let number = number.ok_or_else(|| format!("`{level}` is not a level of {name}"))?;
     Ok((name.to_owned(), number))
 }
 
 /// Returns the level of `metadata.version` for a release.
 fn release(text: &str) -> Result<i16, String> {
-    kr_client::admin::level_of_release(text).ok_or_else(|| {
-        let known: Vec<&str> = kr_client::admin::RELEASES.iter().map(|(name, _)| *name).collect();
+    features::version_level(text).ok_or_else(|| {
+        let known: Vec<&str> = features::releases().map(|(name, _)| name).collect();
         format!("`{text}` is not a known release; use one of {}", known.join(", "))
     })
 }

@@ -1,6 +1,6 @@
 //! `kr feature mapping` and `kr feature deps`: show built-in tables without connecting to a cluster.
 
-use kr_client::admin;
+use kr_kafka::features;
 
 use super::{feature_level, format_level, level_name, release};
 use crate::commands::prelude::*;
@@ -84,7 +84,7 @@ published!(Dependencies, "feature deps");
 /// Runs `kr feature mapping`.
 pub fn mapping(args: &MappingArgs, context: &mut Context) -> Result<Exit, CliError> {
     context.warn_of_unused_cluster();
-    let levels = admin::mapping(args.release);
+    let levels = features::default_levels(args.release);
     let rows = levels.into_iter().map(|(name, level)| Level::of(name, level)).collect();
     context.show(&Report::of(rows))
 }
@@ -94,11 +94,11 @@ pub fn deps(args: &DepsArgs, context: &mut Context) -> Result<Exit, CliError> {
     context.warn_of_unused_cluster();
     let mut rows = Vec::new();
     for (name, level) in &args.features {
-        if !admin::is_known_feature(name) {
+        if !features::is_served(name) {
             return Err(CliError::usage(format!("\"{name}\" is not a known feature"))
                 .hint("list the features of a release with `kr feature mapping 4.1`"));
         }
-        let needs = admin::dependencies(name, *level);
+        let needs = features::dependencies(name, *level);
         let needs = needs.into_iter().map(|(name, level)| Level::of(name, level)).collect();
         rows.push(Dependencies { name: name.clone(), level: *level, needs });
     }

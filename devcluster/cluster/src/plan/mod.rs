@@ -10,6 +10,7 @@ pub(crate) mod running;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION};
 use kr_node::{Listeners, Roles, Seed};
 
 use crate::plan::error::PlanError;
@@ -18,7 +19,7 @@ use crate::plan::running::differing_first_option;
 use crate::spec::listen::is_localhost;
 use crate::spec::secure_mode::{SecureMode, describe_mode};
 use crate::spec::secure_properties::planned_properties;
-use crate::spec::{KRAFT_VERSION, Layout, MAX_NODES, METADATA_VERSION, Spec, is_valid_name};
+use crate::spec::{Layout, MAX_NODES, Spec, is_valid_name};
 use crate::state_file::{NodeState, State};
 
 /// Default port of the first broker, as in Kafka.

@@ -5,13 +5,14 @@
 use std::net::IpAddr;
 
 use kr_client::options::secret::is_secret_name;
+use kr_kafka::features::KRAFT_VERSION;
 use kr_node::Roles;
 use kr_text::count::counted;
 
 use crate::plan::node_ids::listed;
 use crate::spec::listen::is_localhost;
 use crate::spec::secure_mode::describe_mode;
-use crate::spec::{KRAFT_VERSION, Layout, RegistryChoice, Spec, profile_name};
+use crate::spec::{Layout, RegistryChoice, Spec, profile_name};
 use crate::state_file::State;
 
 /// Error for an option that cannot be applied to a running cluster.

@@ -20,11 +20,6 @@ use crate::spec::secure_mode::{CertificateDefect, SecureMode};
 /// Maximum number of nodes. They share a process, and the ids of separate controllers start above this number.
 pub const MAX_NODES: u32 = 100;
 
-/// Feature whose level 1 makes the quorum dynamic (KIP-853).
-pub const KRAFT_VERSION: &str = "kraft.version";
-/// Feature that determines the available metadata records.
-pub const METADATA_VERSION: &str = "metadata.version";
-
 /// Distribution of the controller and broker roles over nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Layout {
@@ -89,7 +84,7 @@ pub struct Spec {
     pub properties: BTreeMap<String, String>,
     /// Kafka properties of single nodes, by node id. They override those of every node.
     pub node_properties: BTreeMap<i32, BTreeMap<String, String>>,
-    /// Feature levels of a new cluster, including `metadata.version`. Level 1 of [`KRAFT_VERSION`] gives it a dynamic
+    /// Feature levels of a new cluster, including `metadata.version`. Level 1 of `kraft.version` gives it a dynamic
     /// quorum.
     pub feature_levels: BTreeMap<String, i16>,
     /// Way in which clients log in.

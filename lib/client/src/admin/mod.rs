@@ -9,7 +9,6 @@ mod client_metrics;
 mod cluster;
 mod configs;
 mod epoch_history;
-mod feature_table;
 mod features;
 mod groups;
 mod hanging;
@@ -44,10 +43,6 @@ pub use authorized::AuthorizedOperations;
 pub use cluster::{ClusterInfo, ClusterNode};
 pub use configs::{ConfigDetail, ConfigEntry, ConfigResult, ConfigSource, ConfigSynonym, ConfigTarget};
 pub use epoch_history::{EpochEnd, EpochHistory, EpochStep, EpochWalk};
-pub use feature_table::{
-    METADATA_LEVELS, METADATA_VERSION, MetadataLevel, RELEASES, changes_metadata, dependencies,
-    is_known as is_known_feature, level_of_release, mapping, metadata_level,
-};
 pub use features::UpgradeType;
 pub use groups::{
     CommittedOffset, ConsumedPartitions, GroupDescription, GroupListing, GroupMember, GroupType, LogRange,

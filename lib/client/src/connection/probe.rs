@@ -7,6 +7,7 @@ use std::io;
 use std::time::Duration;
 
 use kafka_protocol::messages::MetadataRequest;
+use kr_kafka::features::METADATA_VERSION;
 use kr_text::count::counted;
 use kr_wire::messages::MetadataResponse;
 use tokio::time::{Instant, timeout};
@@ -177,7 +178,7 @@ async fn resolve(address: &Address, options: &Options) -> Result<String, Error> 
 
 fn describe_versions(versions: &NodeVersions) -> String {
     let metadata_version =
-        versions.features.iter().find(|feature| feature.name == "metadata.version").and_then(|f| f.finalized);
+        versions.features.iter().find(|feature| feature.name == METADATA_VERSION).and_then(|f| f.finalized);
     let level = metadata_version.map_or_else(String::new, |level| format!(", metadata.version {level}"));
     format!("{} APIs{level}", versions.ranges().count())
 }

@@ -229,8 +229,8 @@ pub fn directory(directory: LogDir) -> Directory {
 pub fn release(range: impl Fn(i16) -> Option<(i16, i16)>, metadata_version: Option<i16>) -> Option<Arc<str>> {
     let serves = |key, version| range(key).is_some_and(|(_, last)| last >= version);
     let by_level = metadata_version.and_then(|level| {
-        let known = kr_client::admin::RELEASES.iter().filter(|(_, needed)| *needed <= level);
-        known.max_by_key(|(_, needed)| *needed).map(|(name, _)| *name)
+        let known = kr_kafka::features::releases().filter(|(_, needed)| *needed <= level);
+        known.max_by_key(|(_, needed)| *needed).map(|(name, _)| name)
     });
     // The first API version of each release: 4.4 ApiVersions v5, 4.1 Fetch v18, 4.0 DescribeCluster v2, 3.9
     // AddRaftVoter, 3.8 DescribeTopicPartitions, 3.7 DescribeCluster v1, 3.0 Fetch v13 and so on.

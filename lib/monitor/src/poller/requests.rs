@@ -80,7 +80,7 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
     let metadata_version = versions
         .features
         .iter()
-        .find(|feature| feature.name == kr_client::admin::METADATA_VERSION)
+        .find(|feature| feature.name == kr_kafka::features::METADATA_VERSION)
         .and_then(|feature| feature.finalized);
     let tells_fenced = info.brokers.iter().any(|broker| broker.is_fenced.is_some());
     let broker = |broker: &kr_client::admin::ClusterNode| Broker {
