@@ -13,10 +13,11 @@ use kr_client::journal::Journal;
 use kr_client::options::{Deadline, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
-use kr_migrate::source::properties::Properties;
+use kr_kafka::properties::Properties;
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
+use kr_text::settings_file::SettingsFile;
 
 use self::open_change::JournalEntry;
 use crate::args::GlobalArgs;
@@ -152,7 +153,9 @@ impl Context {
         properties: Option<&Path>,
     ) -> Result<Client, CliError> {
         // A pipe can be read only once, and is taken for client properties.
-        let node = properties.filter(|file| file.is_file()).and_then(|file| Properties::open(file).ok());
+        let node = properties
+            .filter(|file| file.is_file())
+            .and_then(|file| SettingsFile::read(file).and_then(Properties::of_file).ok());
         let listener = node.as_ref().and_then(|node| ControllerListener::of(node, &self.environment));
         let config = match (properties, listener) {
             (None, _) => self.config.clone(),

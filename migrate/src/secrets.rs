@@ -3,10 +3,9 @@
 use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
 
+use kr_kafka::properties::Properties;
+use kr_kafka::properties::keys::is_known;
 use kr_kafka::secret_keys::is_secret;
-
-use crate::source::properties::Properties;
-use crate::source::properties::keys::is_known;
 
 /// Settings of Kafka's authorizers, which Kafka itself does not know.
 const OPEN: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];

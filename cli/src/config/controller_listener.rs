@@ -7,7 +7,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use kr_migrate::source::properties::Properties;
+use kr_kafka::properties::Properties;
 
 use super::paths::PathBase;
 use super::providers::Providers;

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use kr_devcluster::is_deployment_property;
-use kr_migrate::source::properties::{Properties, Variables, has_placeholder};
+use kr_kafka::properties::{Properties, has_placeholder};
+use kr_text::env_file::Variables;
+use kr_text::settings_file::SettingsFile;
 
 use crate::error::InterchangeError;
 
@@ -32,7 +34,8 @@ impl ForeignSettings {
         let refused = |reason: String| {
             InterchangeError::refused(reason, "name a server.properties, an env file or a Compose file")
         };
-        let nodes = Properties::open_all(path, shell)
+        let nodes = SettingsFile::read_with_services(path, shell)
+            .and_then(Properties::nodes_in)
             .map_err(|error| refused(format!("{error}: {}", error.source)))?;
         let broker =
             nodes.iter().find(|node| node.get("process.roles") != Some("controller")).or(nodes.first());

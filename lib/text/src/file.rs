@@ -5,13 +5,30 @@
 
 use std::fmt;
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Maximum size of a text that is read as a whole.
 const MAX_BYTES: u64 = 64 * 1024 * 1024;
 
 /// Number of bytes from which the encoding is detected.
 pub(crate) const SAMPLE_BYTES: usize = 64 * 1024;
+
+/// File or directory that cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot read {}", path.display())]
+pub struct ReadError {
+    /// Path of the file or directory.
+    pub path: PathBuf,
+    /// Cause of the error.
+    pub source: io::Error,
+}
+
+impl ReadError {
+    /// Returns a function that adds a path to the cause.
+    pub fn at(path: &Path) -> impl Fn(io::Error) -> Self {
+        move |source| Self { path: path.to_owned(), source }
+    }
+}
 
 /// A file that is not text.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,12 +8,15 @@
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
 //! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
 //! text. [`local_time`] shows times in that zone, and [`list`] joins values with commas.
-//! [`causes`] joins the messages of an error. Nothing here is specific to Kafka.
+//! [`causes`] joins the messages of an error. [`settings_file`] reads the settings of a server from a properties file,
+//! an [`env_file`] or a Compose file. Nothing here is specific to Kafka.
 
 pub mod causes;
+mod compose;
 pub mod count;
 pub mod document;
 pub mod duration;
+pub mod env_file;
 pub mod escape;
 pub mod file;
 pub mod json;
@@ -24,6 +27,7 @@ pub mod names;
 pub mod nesting;
 pub mod properties;
 pub mod ranges;
+pub mod settings_file;
 pub mod shell;
 pub mod shorten;
 pub mod size;

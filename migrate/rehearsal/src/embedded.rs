@@ -1,9 +1,9 @@
 //! Metadata for the embedded rehearsal. Its nodes connect only to each other, but tools could read the addresses of the
 //! original from its configs.
 
+use kr_kafka::properties::keys;
 use kr_metadata::image::ResourceType;
 use kr_migrate::convert::Conversion;
-use kr_migrate::source::properties::keys;
 use kr_wire::metadata_records::MetadataRecord;
 
 use crate::stand_ins::reason_to_remove;

@@ -4,6 +4,7 @@ use std::net::Ipv6Addr;
 
 use kr_client::options::Secret;
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::Properties;
 
 use super::properties::migrating_controllers;
 use super::{Check, Facts, Input, Rule, Step, some};
@@ -13,7 +14,6 @@ use crate::java;
 use crate::model::DEFAULT_ENTITY;
 use crate::password::{decode, is_password};
 use crate::source::names::Lookup;
-use crate::source::properties::Properties;
 
 const NEEDS: &[Input] = &[Input::ZooKeeper];
 /// First level of `metadata.version` with delegation tokens (3.6-IV2).

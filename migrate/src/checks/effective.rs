@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
 use kr_kafka::secret_keys::is_secret;
 
 use super::{Check, Facts, Input, Rule, Step, registered, some};
@@ -15,7 +16,6 @@ use crate::config::effective::{
 };
 use crate::model::DEFAULT_ENTITY;
 use crate::source::names::Lookup;
-use crate::source::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
 
 use Severity::{Blocker, Error, Warning};
 

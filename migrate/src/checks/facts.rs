@@ -1,5 +1,6 @@
 //! Everything that was read about a cluster, as the checks see it.
 
+use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
 use super::{Input, Waiver, disks};
@@ -11,7 +12,6 @@ use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::names::{Lookup, look_up};
-use crate::source::properties::Properties;
 use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
 use crate::tree::Tree;

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::jaas;
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
 use super::effective::configured_nodes;
 use super::properties::{migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, Step, some};
-use crate::source::properties::{Properties, has_placeholder, login_key};
 
 /// Permissions to read and to write a node.
 const READ_WRITE: i32 = 3;

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, keys};
 
 use super::effective::configured_nodes;
 use super::{Check, Facts, Input, Rule, Step, some};
 use crate::config::{ACL_AUTHORIZER, FLAG};
 use crate::source::kafka::KafkaNode;
-use crate::source::properties::{PROTOCOL_MAP, Properties, keys};
 
 const NEEDS: &[Input] = &[Input::Properties];
 /// Input of checks that need the file of at least one controller.

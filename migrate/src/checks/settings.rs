@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::{Properties, keys};
 use kr_kafka::release::Release;
 use kr_kafka::secret_keys::is_secret;
 
 use super::properties::resolved;
 use super::{Check, Facts, Input, Rule, Step, releases, some};
 use crate::config::collision;
-use crate::source::properties::{Properties, keys};
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
 const DIRECTORIES: i16 = 17;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use kr_kafka::features::{METADATA_VERSION, version_level, version_name};
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::Properties;
 
 use super::{Check, Facts, Input, Rule, Step, some};
 use crate::phase::LogFacts;
 use crate::source::kafka::Mode;
-use crate::source::properties::Properties;
 
 /// Level of 3.4-IV0, the first that can migrate.
 const FIRST: i16 = 8;

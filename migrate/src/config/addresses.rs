@@ -3,7 +3,7 @@
 //! Two nodes are on one machine if other nodes reach them under the same host. That does not hold for containers and
 //! forwarded ports, where only the advertised addresses are compared.
 
-use crate::source::properties::{Listener, Properties, has_placeholder};
+use kr_kafka::properties::{Listener, Properties, has_placeholder};
 
 /// Address that two nodes use.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

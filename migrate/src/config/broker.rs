@@ -1,8 +1,9 @@
 //! A broker's settings in each phase: migration mode, KRaft, and back in ZooKeeper mode.
 
+use kr_kafka::properties::{Properties, listener_prefix};
+
 use super::draft::Draft;
 use super::{ACL_AUTHORIZER, Cluster, FLAG, STANDARD_AUTHORIZER};
-use crate::source::properties::{Properties, listener_prefix};
 
 /// Kafka: `reserved.broker.max.id`, above which ids are generated.
 const RESERVED_ID: i32 = 1000;

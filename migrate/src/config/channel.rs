@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 
 use kr_client::options::jaas;
+use kr_kafka::properties::{
+    PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, listener_prefix, login_key,
+};
 
 use super::draft::Draft;
 use super::effective::is_listener_setting;
-use crate::source::properties::{
-    PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, listener_prefix, login_key,
-};
 
 /// Candidate names for the listener. The first that no broker uses is chosen.
 const NAMES: [&str; 2] = ["CONTROLLER", "KRAFT_CONTROLLER"];

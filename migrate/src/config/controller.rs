@@ -1,12 +1,13 @@
 //! Settings of a controller. A controller with a file of its own only gets the settings that it lacks. Any other is
 //! derived from the broker on its host, because most settings must match, and the broker's certificate names that host.
 
+use kr_kafka::properties::{Properties, keys, listener_prefix, login_key};
+
 use super::addresses::normalized;
 use super::broker::{authorize, leave_zookeeper, set_quorum};
 use super::channel::add_inter_broker_settings;
 use super::draft::Draft;
 use super::{Cluster, FLAG, Voter};
-use crate::source::properties::{Properties, keys, listener_prefix, login_key};
 
 /// Kafka's default log directory.
 const DEFAULT_DIRECTORY: &str = "/tmp/kafka-logs";

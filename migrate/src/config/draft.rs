@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::source::properties::Properties;
+use kr_kafka::properties::Properties;
 
 /// Change of a key.
 #[derive(Clone, Debug, PartialEq, Eq)]

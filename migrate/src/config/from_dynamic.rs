@@ -2,11 +2,12 @@
 //!
 //! The dynamic configs stay as they are. They equal the file afterwards, so KRaft has nothing to change.
 
+use kr_kafka::properties::keys;
+
 use super::draft::Draft;
 use super::effective::{
     DynamicConfig, EffectiveConfig, NodeMode, is_inactive_client_auth, is_listener_setting,
 };
-use crate::source::properties::keys;
 
 const AT_START: &str = "dynamic config in ZooKeeper; in KRaft mode, listeners start from the file alone";
 const REJECTED: &str = "dynamic config in ZooKeeper; KRaft rejects it unless the file has it too";

@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 use schemars::JsonSchema;
 use serde::Serialize;
 use similar::TextDiff;
@@ -19,7 +20,6 @@ use similar::TextDiff;
 use crate::model::Model;
 use crate::phase::Phase;
 use crate::secrets::Mask;
-use crate::source::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 
 mod addresses;
 mod broker;

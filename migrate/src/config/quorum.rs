@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use kr_kafka::properties::Properties;
+
 use super::addresses::normalized;
-use crate::source::properties::Properties;
 
 /// Voters of a proposed quorum.
 const PROPOSED: usize = 3;

@@ -1,10 +1,11 @@
 //! Addresses, credentials and inputs that the commands of a runbook use. Credentials are names of contexts, paths and
 //! references, never secrets.
 
+use kr_kafka::properties::{Listener, has_placeholder};
+
 use super::Cluster;
 use crate::config::effective::ENCODER_SECRET;
 use crate::config::{File, Stage};
-use crate::source::properties::{Listener, has_placeholder};
 
 /// Options of the command that creates a runbook, as typed. The runbook passes them on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

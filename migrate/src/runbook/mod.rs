@@ -6,6 +6,7 @@
 //! ```
 //! Commands are only generated here, never run. All output formats ([`text`]) contain the same steps.
 
+use kr_kafka::properties::Listener;
 use kr_text::shell::quoted;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -14,7 +15,6 @@ use crate::checks;
 use crate::config::{File, Files, Stage};
 use crate::model::Model;
 use crate::phase::Phase;
-use crate::source::properties::Listener;
 
 mod access;
 mod lost;

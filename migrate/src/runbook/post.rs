@@ -4,6 +4,8 @@
 use kr_kafka::configs;
 use kr_kafka::features::{METADATA_VERSION, version_name};
 use kr_kafka::finding::Severity;
+use kr_kafka::properties::Properties;
+use kr_kafka::properties::keys::is_removed;
 use kr_metadata::ResourceType;
 use kr_text::count::counted;
 use kr_text::shell::{operand, word};
@@ -16,8 +18,6 @@ use crate::model::Model;
 use crate::phase::{LogFacts, MAX_IDLE_MS, Migration};
 use crate::source::kafka::Mode;
 use crate::source::metadata_log::MetadataLog;
-use crate::source::properties::Properties;
-use crate::source::properties::keys::is_removed;
 
 /// The last level of `metadata.version` of the releases that migrate (3.9-IV0).
 const LAST_LEVEL: i16 = 21;

@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::connection::{CertificateView, is_name_of};
+use kr_text::file::ReadError;
 use x509_parser::pem::Pem;
-
-use crate::source::ReadError;
 
 /// Error of a file without a readable certificate.
 #[derive(Debug, thiserror::Error)]

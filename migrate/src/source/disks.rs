@@ -6,8 +6,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::source::ReadError;
-use crate::source::properties::Properties;
+use kr_kafka::properties::Properties;
+use kr_text::file::ReadError;
 
 /// Directory name of the metadata log.
 const METADATA_LOG: &str = "__cluster_metadata-0";

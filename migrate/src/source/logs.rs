@@ -10,10 +10,9 @@ use std::path::Path;
 
 use jiff::civil::DateTime;
 use kr_kafka::release::Release;
+use kr_text::file::ReadError;
 use kr_text::stream::TextStream;
 use serde_json::Value;
-
-use crate::source::ReadError;
 
 /// Maximum length of a line in bytes.
 const MAX_LINE_BYTES: u64 = 16 << 20;

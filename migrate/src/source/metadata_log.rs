@@ -9,13 +9,12 @@ use std::path::{Path, PathBuf};
 use kr_client::admin::MetadataCopy;
 use kr_metadata::image::{Image, ReplayError};
 use kr_metadata::snapshot::{Snapshot, SnapshotError};
+use kr_text::file::ReadError;
 use kr_wire::batch::{BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::primitives::DecodeError;
-
-use crate::source::ReadError;
 
 /// File name suffix of segments.
 const SEGMENT: &str = ".log";

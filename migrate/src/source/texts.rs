@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::source::ReadError;
+use kr_text::file::ReadError;
 
 /// Text file to search.
 #[derive(Clone, Debug, PartialEq, Eq)]

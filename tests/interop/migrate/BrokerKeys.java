@@ -1,6 +1,6 @@
-// Prints the settings of a broker of Apache Kafka 3.9 for migrate/data/broker-keys.tsv:
+// Prints the settings of a broker of Apache Kafka 3.9 for lib/kafka/data/broker-keys.tsv:
 //
-//   java -cp 'KAFKA_JARS/*' BrokerKeys.java > migrate/data/broker-keys.tsv
+//   java -cp 'KAFKA_JARS/*' BrokerKeys.java > lib/kafka/data/broker-keys.tsv
 import java.util.Map;
 import java.util.TreeMap;
 import kafka.server.DynamicBrokerConfig$;

@@ -4,13 +4,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
+use kr_kafka::properties::Properties;
 use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
-use kr_migrate::source::properties::Properties;
 
 use super::properties::PropertiesArgs;
 use super::source::{SourceArgs, TargetArgs};

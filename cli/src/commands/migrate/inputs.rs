@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use jiff::Timestamp;
+use kr_kafka::properties::Properties;
 use kr_migrate::checks::{self, Facts, Verdict, Waiver};
 use kr_migrate::config::effective::encoder_secrets;
 use kr_migrate::convert::Settings;
@@ -10,7 +11,6 @@ use kr_migrate::model::Model;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::KafkaNode;
 use kr_migrate::source::metadata_log::MetadataLog;
-use kr_migrate::source::properties::Properties;
 
 use super::evidence::{Evidence, EvidenceArgs};
 use super::metadata::MetadataArgs;

@@ -6,9 +6,10 @@ use std::time::Duration;
 use kr_client::admin::{
     FollowResult, LogBatch, MetadataCopy, MetadataFollower, MetadataLeader, MetadataLogRequest,
 };
+use kr_kafka::properties::Properties;
 use kr_migrate::phase::LogFacts;
 use kr_migrate::source::metadata_log::{MetadataLog, MetadataLogError};
-use kr_migrate::source::properties::Properties;
+use kr_text::settings_file::SettingsFile;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::source::HEADING;
@@ -167,7 +168,7 @@ impl MetadataArgs {
     pub async fn cluster_id(&self, context: &mut Context) -> Result<Option<String>, CliError> {
         if let Some(path) = &self.metadata_dir {
             let beside = path.parent().map(|parent| parent.join("meta.properties"));
-            let own = beside.and_then(|path| Properties::open(&path).ok());
+            let own = beside.and_then(|path| SettingsFile::read(&path).and_then(Properties::of_file).ok());
             return Ok(own.and_then(|own| own.get("cluster.id").map(str::to_owned)));
         }
         let Some(client) = self.client(context)? else { return Ok(None) };

@@ -2,8 +2,10 @@
 
 use std::path::Path;
 
-use kr_migrate::source::ReadError;
-use kr_migrate::source::properties::{Properties, Variables};
+use kr_kafka::properties::Properties;
+use kr_text::env_file::Variables;
+use kr_text::file::ReadError;
+use kr_text::settings_file::SettingsFile;
 
 use super::files::expand;
 use crate::commands::prelude::*;
@@ -46,7 +48,7 @@ pub(super) fn open_node(path: &Path) -> Result<Properties, ReadError> {
 
 /// Reads the nodes in a file, at least one, and resolves the placeholders whose values are available on this machine.
 fn open_nodes(path: &Path, shell: &Variables) -> Result<Vec<Properties>, ReadError> {
-    let mut nodes = Properties::open_all(path, shell)?;
+    let mut nodes = SettingsFile::read_with_services(path, shell).and_then(Properties::nodes_in)?;
     for node in &mut nodes {
         let written = node.clone();
         let providers = Providers::of(written.entries());

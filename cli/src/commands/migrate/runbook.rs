@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
 use kr_migrate::runbook::{Runbook, Step, has_only_old_folders, playbook, text};
-use kr_migrate::source::properties::Properties;
+use kr_text::settings_file::SettingsFile;
 
 use super::config::ControllerLayoutArgs;
 use super::metadata::MetadataArgs;
@@ -76,10 +77,12 @@ impl RunbookArgs {
             .into_iter()
             .flatten()
             .filter_map(|entry| Some(entry.ok()?.path()));
-        let lists = files.filter_map(|path| Properties::open(&path).ok()).map(|file| {
-            let voters = file.list("controller.quorum.voters");
-            voters.into_iter().filter_map(|voter| voter.parse().ok()).collect::<Vec<Voter>>()
-        });
+        let lists = files
+            .filter_map(|path| SettingsFile::read(&path).and_then(Properties::of_file).ok())
+            .map(|file| {
+                let voters = file.list("controller.quorum.voters");
+                voters.into_iter().filter_map(|voter| voter.parse().ok()).collect::<Vec<Voter>>()
+            });
         if let Some(voters) = lists.into_iter().find(|voters| !voters.is_empty()) {
             return Ok(voters);
         }

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 use kr_client::options::security::Protocol;
 use kr_client::options::{Secret, jaas};
+use kr_kafka::properties::Properties;
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::runbook::ZooKeeperAccess;
-use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zookeeper::{
     DigestLogin, IN_FLIGHT, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
 };

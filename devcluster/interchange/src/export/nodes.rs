@@ -6,8 +6,8 @@
 use std::path::Path;
 
 use kr_devcluster::NodeState;
+use kr_kafka::properties::{Listener, Properties};
 use kr_kafka::{configs, jaas};
-use kr_migrate::source::properties::{Listener, Properties};
 use kr_node::{ListenerConfig, SecurityProtocol};
 
 use super::source::{Settings, Source, add_super_user, jaas_entry, mechanisms, of_listener, prefix};

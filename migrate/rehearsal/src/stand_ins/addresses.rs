@@ -1,6 +1,6 @@
 //! Listeners, directories and ZooKeeper of a stand-in: all of them move to this machine.
 
-use kr_migrate::source::properties::{has_placeholder, listener_prefix};
+use kr_kafka::properties::{has_placeholder, listener_prefix};
 
 use super::node::{Layer, Node, USER};
 use crate::layout::{HOST, Layout};

@@ -2,8 +2,8 @@
 //! make a node connect anywhere or write outside the rehearsal.
 
 use kr_kafka::configs::Kind;
+use kr_kafka::properties::{has_placeholder, keys};
 use kr_migrate::password::is_password;
-use kr_migrate::source::properties::{has_placeholder, keys};
 
 use super::node::Layer;
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::options::jaas;
-use kr_migrate::source::properties::{has_placeholder, keys, login_key};
+use kr_kafka::properties::{has_placeholder, keys, login_key};
 
 use super::node::{Layer, Node, USER};
 

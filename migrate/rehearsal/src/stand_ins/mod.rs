@@ -20,11 +20,11 @@ mod zookeeper;
 use std::collections::BTreeMap;
 
 use kr_client::options::Secret;
+use kr_kafka::properties::{Properties, has_placeholder};
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::config::{ConfigOptions, Files, Voter, files};
 use kr_migrate::model::{BrokerNode, Model};
 use kr_migrate::secrets::Mask;
-use kr_migrate::source::properties::{Properties, has_placeholder};
 use kr_migrate::tree::Tree;
 
 use addresses::{ADMIN_LISTENER, VOTER};

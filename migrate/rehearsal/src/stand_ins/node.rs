@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::properties::Properties;
 use kr_migrate::model::Config;
-use kr_migrate::source::properties::Properties;
 
 /// Name of the user and of the certificate that the rehearsal generates.
 pub(super) const USER: &str = "kr-rehearsal";

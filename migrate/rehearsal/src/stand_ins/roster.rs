@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::properties::Properties;
 use kr_migrate::config::Voter;
 use kr_migrate::config::effective::broker_id;
 use kr_migrate::model::{Config, Model};
-use kr_migrate::source::properties::Properties;
 
 use super::node::{Layer, Node, Replacements};
 use super::zookeeper::SOURCE;

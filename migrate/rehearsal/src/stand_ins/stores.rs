@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use kr_client::Options;
 use kr_client::connection::{authorities, identity};
-use kr_migrate::source::properties::{has_placeholder, keys};
+use kr_kafka::properties::{has_placeholder, keys};
 
 use super::certificates::Certificates;
 use super::node::{Layer, Node, USER};

@@ -1,6 +1,6 @@
 //! Healthy files of a broker and a controller, and the changes that trigger each check of files.
 
-use crate::source::properties::Properties;
+use kr_kafka::properties::Properties;
 
 /// Valid properties of a broker.
 pub(super) const BROKER: &str = "broker.id=1\nlisteners=PLAINTEXT://a:9092\nlog.dirs=/d\ncontroller.listener.names=C\n\

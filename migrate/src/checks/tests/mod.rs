@@ -9,6 +9,7 @@ mod trees;
 use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 use others::{level, log, state};
 use trees::tree;
@@ -21,7 +22,6 @@ use crate::source::disks::Disk;
 use crate::source::kafka::KafkaNode;
 use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
-use crate::source::properties::Properties;
 use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
 use crate::tree::{Acl, Tree};

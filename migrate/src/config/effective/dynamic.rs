@@ -2,10 +2,10 @@
 
 use kr_client::options::Secret;
 use kr_kafka::configs::Update;
+use kr_kafka::properties::{Properties, has_placeholder, keys};
 
 use crate::model::{Config, DEFAULT_ENTITY, Model};
 use crate::password::{decode, is_password};
-use crate::source::properties::{Properties, has_placeholder, keys};
 
 /// Setting with the secret that encrypts dynamic passwords in ZooKeeper.
 pub const ENCODER_SECRET: &str = "password.encoder.secret";

@@ -3,12 +3,12 @@
 //! A listener reads its SASL and TLS settings once, when it is created. Later it only reloads keystores and truststores.
 
 use kr_kafka::configs::Update;
+use kr_kafka::properties::{Properties, keys, listener_prefix};
 
 use super::dynamic::{LISTENER_LIMITS, is_store_setting};
 use super::runtime::kept_listeners;
 use super::startup::{mechanisms, uses_sasl, uses_tls};
 use super::{EffectiveConfig, is_same};
-use crate::source::properties::{Properties, keys, listener_prefix};
 
 /// Consequence of a setting that differs when a listener is created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

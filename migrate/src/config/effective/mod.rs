@@ -10,8 +10,9 @@
 //!
 //! If Kafka rejects one dynamic setting, it applies none of them. An unresolved value never breaks a rule.
 
+use kr_kafka::properties::{Properties, has_placeholder};
+
 use crate::model::Config;
-use crate::source::properties::{Properties, has_placeholder};
 
 mod dynamic;
 mod listeners;

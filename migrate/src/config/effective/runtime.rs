@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::configs::Update;
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, keys, listener_prefix};
 
 use super::dynamic::{DynamicConfig, LISTENER_LIMITS, is_store_setting};
 use super::startup::uses_tls;
 use super::{Violation, is_same, number};
-use crate::source::properties::{PROTOCOL_MAP, Properties, keys, listener_prefix};
 
 const IO_THREADS: &str = "num.io.threads";
 /// Pools that Kafka validates together whenever it resizes one of them.

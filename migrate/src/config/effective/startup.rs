@@ -7,11 +7,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_client::options::jaas;
+use kr_kafka::properties::{Listener, PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, login_key};
 
 use super::{Violation, number};
-use crate::source::properties::{
-    Listener, PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, login_key,
-};
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";

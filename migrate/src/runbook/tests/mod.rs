@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use kr_kafka::properties::Properties;
 use kr_wire::ids::{NodeId, Offset, TopicId, Uuid};
 use kr_wire::metadata_records::{
     AccessControlEntryRecord, ConfigRecord, MetadataRecord, PartitionRecord, TopicRecord,
@@ -12,7 +13,6 @@ use crate::config::{ConfigOptions, files};
 use crate::convert::{Settings, convert};
 use crate::secrets::Mask;
 use crate::source::metadata_log::MetadataLog;
-use crate::source::properties::Properties;
 use crate::tree::{Acl, Stat, Tree};
 
 mod script;

@@ -6,21 +6,21 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::env_file::{Variables, interpolate, parse_for_compose};
-use crate::source::ReadError;
+use crate::env_file::{Variables, interpolate, parse_for_compose};
+use crate::file::ReadError;
 
 /// Maximum length of a chain of `extends`.
 const MAX_EXTENDS: usize = 16;
 
 /// Returns true if a file is YAML or JSON by its name, or has services.
-pub(super) fn is_compose_file(path: &Path, text: &str) -> bool {
+pub(crate) fn is_compose_file(path: &Path, text: &str) -> bool {
     let extension = path.extension().and_then(|extension| extension.to_str());
     matches!(extension, Some("yml" | "yaml" | "json"))
         || text.lines().any(|line| line.trim_end() == "services:")
 }
 
 /// Returns the name and the variables of each service.
-pub(super) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variables)>, ReadError> {
+pub(crate) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variables)>, ReadError> {
     let file = ComposeFile::open(path)?;
     let dot_env = file.beside(".env");
     let mut outer =
@@ -34,7 +34,7 @@ pub(super) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variab
 }
 
 fn text_of(path: &Path) -> Result<String, ReadError> {
-    kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))
+    crate::file::read_or_latin1(path).map_err(ReadError::at(path))
 }
 
 /// Variables of a service. Its own take precedence, including inherited ones.
@@ -52,7 +52,7 @@ struct ComposeFile {
 impl ComposeFile {
     fn open(path: &Path) -> Result<Self, ReadError> {
         let malformed = |why: String| ReadError::at(path)(io::Error::other(why));
-        let documents = kr_text::document::yaml_values(&text_of(path)?);
+        let documents = crate::document::yaml_values(&text_of(path)?);
         let documents = documents.map_err(|error| malformed(error.to_string()))?;
         let services = documents.iter().find_map(|document| document["services"].as_object().cloned());
         let services =

@@ -32,7 +32,7 @@ impl Properties {
     }
 
     /// Returns the original text of each line, including continuation lines, with the key and value that it sets.
-    pub(crate) fn lines(&self) -> impl Iterator<Item = (&str, Option<(&str, &str)>)> {
+    pub fn lines(&self) -> impl Iterator<Item = (&str, Option<(&str, &str)>)> {
         self.lines.iter().map(|line| {
             let entry = line.entry.as_ref().map(|(key, value)| (key.as_str(), value.as_str()));
             (line.text.as_str(), entry)

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use super::env_file::{self, Variables};
+use kr_text::env_file::{self, Variables};
+
 use super::{Listener, Properties, keys};
 
 const PREFIX: &str = "KAFKA_";
@@ -47,6 +48,13 @@ pub(super) fn is_kafka_node(variables: &Variables) -> bool {
     let names = [PREFIX, BITNAMI_PREFIX]
         .map(|prefix| ["ZOOKEEPER_CONNECT", "PROCESS_ROLES"].map(|name| [prefix, name].concat()));
     names.iter().flatten().any(|name| variables.get(name).is_some_and(|value| value != "ignored"))
+}
+
+/// Returns true if a text has more `KAFKA_*` variables than settings of a properties file.
+pub(super) fn is_env_file(text: &str) -> bool {
+    let count =
+        |is_wanted: fn(&str) -> bool| env_file::assignments(text).filter(|(name, _)| is_wanted(name)).count();
+    count(|name| name.starts_with("KAFKA_")) > count(|name| name.contains('.') && !name.starts_with("KAFKA_"))
 }
 
 fn key_of(name: &str) -> String {

@@ -6,21 +6,15 @@ use std::collections::BTreeMap;
 pub type Variables = BTreeMap<String, String>;
 
 /// Returns the name and the raw value of each assignment.
-fn assignments(text: &str) -> impl Iterator<Item = (&str, &str)> {
+pub fn assignments(text: &str) -> impl Iterator<Item = (&str, &str)> {
     text.lines().map(str::trim).filter(|line| !line.starts_with('#')).filter_map(|line| {
         let (name, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
         Some((name.trim(), value.trim()))
     })
 }
 
-/// Returns true if a text has more `KAFKA_*` variables than settings of a properties file.
-pub(super) fn is_env_file(text: &str) -> bool {
-    let count = |is_wanted: fn(&str) -> bool| assignments(text).filter(|(name, _)| is_wanted(name)).count();
-    count(|name| name.starts_with("KAFKA_")) > count(|name| name.contains('.') && !name.starts_with("KAFKA_"))
-}
-
 /// Returns true if the file quotes values, which Compose and shells allow, but `docker run --env-file` does not.
-pub(super) fn has_quotes(text: &str) -> bool {
+pub fn has_quotes(text: &str) -> bool {
     assignments(text).any(|(_, value)| unquote(value).is_some())
 }
 
@@ -45,13 +39,13 @@ fn unquote(value: &str) -> Option<String> {
 }
 
 /// Parses an env file on its own. References stay as they are, so that such values are unknown.
-pub(super) fn parse(text: &str) -> Variables {
+pub fn parse(text: &str) -> Variables {
     let value = |raw: &str| unquote(raw).unwrap_or_else(|| raw.to_owned());
     assignments(text).map(|(name, raw)| (name.to_owned(), value(raw))).collect()
 }
 
 /// Parses an env file as Compose does: comments can follow values, and references are replaced except in single quotes.
-pub(super) fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
+pub(crate) fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
     let mut own = Variables::new();
     for (name, raw) in assignments(text) {
         let value = unquote(raw).unwrap_or_else(|| raw.split(" #").next().unwrap_or(raw).trim().to_owned());
@@ -63,7 +57,7 @@ pub(super) fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
 }
 
 /// Formats a line of an env file.
-pub(super) fn line(name: &str, value: &str, may_quote: bool) -> String {
+pub fn line(name: &str, value: &str, may_quote: bool) -> String {
     if may_quote && value.contains(['$', '#', '"', '\'', ' ', ';', '\\', '\n']) {
         if value.contains(['\'', '\n']) {
             let escaped = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
@@ -79,7 +73,7 @@ const MAX_NESTING: usize = 16;
 
 /// Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and their variants, and `$$`. A variable that has neither a value nor
 /// a default stays as `${NAME}`: it may be set where the containers are started.
-pub(super) fn interpolate(text: &str, look_up: &dyn Fn(&str) -> Option<String>) -> String {
+pub(crate) fn interpolate(text: &str, look_up: &dyn Fn(&str) -> Option<String>) -> String {
     interpolate_nested(text, look_up, MAX_NESTING)
 }
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use kr_kafka::configs::{self, Key, Kind, Rule, Update};
+use crate::configs::{self, Key, Kind, Rule, Update};
 
-const TABLE: &str = include_str!("../../../data/broker-keys.tsv");
-const REMOVED: &str = include_str!("../../../data/removed-keys.txt");
+const TABLE: &str = include_str!("../../data/broker-keys.tsv");
+const REMOVED: &str = include_str!("../../data/removed-keys.txt");
 /// Dynamic settings that cannot be in a file.
 const THROTTLES: [&str; 3] = [
     "follower.replication.throttled.rate",

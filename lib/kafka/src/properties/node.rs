@@ -1,12 +1,11 @@
 //! Properties of a node according to its settings: role, id, listeners and their protocols (Kafka: `KafkaConfig`).
 
 use super::{Properties, has_placeholder, keys};
-use crate::java;
 
 /// Kafka's security protocols. A listener with such a name needs no entry in the protocol map.
-pub(crate) const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+pub const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 /// Setting that maps listener names to protocols.
-pub(crate) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+pub const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 
 /// Returns the prefix of the settings that apply to one listener: `listener.name.internal.`.
 pub fn listener_prefix(listener: &str) -> String {
@@ -66,7 +65,7 @@ impl Properties {
 
     /// Returns the node id. `None` if it is not set or is generated.
     pub fn node_id(&self) -> Option<i32> {
-        let id = self.get("node.id").or_else(|| self.get("broker.id")).and_then(java::parse_int);
+        let id = self.get("node.id").or_else(|| self.get("broker.id")).and_then(|id| id.parse::<i32>().ok());
         id.filter(|id| *id >= 0)
     }
 

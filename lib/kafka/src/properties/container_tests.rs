@@ -8,7 +8,9 @@ fn open(files: &[(&str, &[u8])], shell: &[(&str, &str)]) -> Result<Vec<Propertie
         std::fs::write(directory.path().join(name), bytes).expect("it is writable");
     }
     let shell = shell.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-    Properties::open_all(&directory.path().join(files[0].0), &shell).map_err(|error| error.source.to_string())
+    SettingsFile::read_with_services(&directory.path().join(files[0].0), &shell)
+        .and_then(Properties::nodes_in)
+        .map_err(|error| error.source.to_string())
 }
 
 fn settings(node: &Properties) -> Vec<String> {

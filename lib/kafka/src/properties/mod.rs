@@ -8,23 +8,20 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::Path;
 
+use kr_text::env_file::{self, Variables};
+use kr_text::file::ReadError;
 use kr_text::properties;
+use kr_text::settings_file::SettingsFile;
 
-use crate::source::ReadError;
-
-mod compose;
 mod container;
 mod edit;
-mod env_file;
 pub mod keys;
 mod node;
 
 use container::Container;
-pub use env_file::Variables;
 pub use node::{Listener, listener_prefix, login_key};
-pub(crate) use node::{PROTOCOL_MAP, PROTOCOLS};
+pub use node::{PROTOCOL_MAP, PROTOCOLS};
 
 /// Settings of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,43 +42,39 @@ struct Line {
 }
 
 impl Properties {
-    /// Reads a file. A file that an editor saved as UTF-16 or with a byte-order mark is converted to ISO 8859-1.
+    /// Parses a properties file. A file that an editor saved as UTF-16 or with a byte-order mark is converted to ISO
+    /// 8859-1.
     ///
     /// # Errors
-    /// Returns an error if the file cannot be read. There are no syntax errors.
-    pub fn open(path: &Path) -> Result<Self, ReadError> {
-        let bytes = kr_text::file::read_bytes(path).and_then(|bytes| Ok(properties::to_latin1(bytes)?));
-        let bytes = bytes.map_err(ReadError::at(path))?;
-        Ok(Self::parse(path.display().to_string(), &bytes))
+    /// Returns an error if the file is damaged UTF-16. There are no syntax errors.
+    pub fn of_file(file: SettingsFile) -> Result<Self, ReadError> {
+        Ok(Self::parse(file.path.display().to_string(), &file.latin1()?))
     }
 
-    /// Reads the nodes in a properties file, an env file or a Compose file. `shell` has the variables for
-    /// `${NAME}` in a Compose file.
+    /// Returns the nodes in a properties file, an env file or a Compose file.
     ///
     /// # Errors
-    /// Returns an error if a file cannot be read, or if a Compose file is malformed or has no Kafka service.
-    pub fn open_all(path: &Path, shell: &Variables) -> Result<Vec<Self>, ReadError> {
-        let text = kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))?;
-        if compose::is_compose_file(path, &text) {
-            let services = compose::read(path, shell)?.into_iter();
+    /// Returns an error if the file is not text, or if it is a Compose file without a Kafka service.
+    pub fn nodes_in(file: SettingsFile) -> Result<Vec<Self>, ReadError> {
+        let name = file.path.display().to_string();
+        if let Some(services) = file.services {
             let nodes: Vec<Self> = services
+                .into_iter()
                 .filter(|(_, variables)| container::is_kafka_node(variables))
-                .map(|(service, variables)| {
-                    Container::settings(format!("{}#{service}", path.display()), variables, true)
-                })
+                .map(|(service, variables)| Container::settings(format!("{name}#{service}"), variables, true))
                 .collect();
             if nodes.is_empty() {
                 let why =
                     "no service has KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES, with or without CFG_";
-                return Err(ReadError::at(path)(io::Error::other(why)));
+                return Err(ReadError::at(&file.path)(io::Error::other(why)));
             }
             return Ok(nodes);
         }
-        if env_file::is_env_file(&text) {
-            let name = path.display().to_string();
+        let text = file.text()?;
+        if container::is_env_file(&text) {
             return Ok(vec![Container::settings(name, env_file::parse(&text), env_file::has_quotes(&text))]);
         }
-        Ok(vec![Self::open(path)?])
+        Ok(vec![Self::of_file(file)?])
     }
 
     /// Converts `KAFKA_*` variables to settings, as the images of Kafka do.
@@ -219,7 +212,8 @@ mod tests {
         let text = "\u{feff}# Kafka\r\nbroker.id=1\r\n";
         for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
             std::fs::write(file.path(), bytes).expect("the file can be written");
-            let properties = Properties::open(file.path()).expect("the file can be read");
+            let properties =
+                SettingsFile::read(file.path()).and_then(Properties::of_file).expect("the file can be read");
             assert_eq!(properties.get("broker.id"), Some("1"));
             assert_eq!(properties.text(), b"# Kafka\r\nbroker.id=1\r\n");
         }
