@@ -7,9 +7,9 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use kr_client::options::NodeLogin;
-use kr_client::options::security::Protocol;
 use kr_client::private_file::write_private_unsynced;
 use kr_client::{Address, Options};
+use kr_kafka::listener::SecurityProtocol;
 use kr_node::{Level, ListenerConfig, Listeners, NodeSecret};
 use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
 use tokio::sync::watch;
@@ -83,7 +83,11 @@ fn login(listener: &ListenerConfig, state: &State) -> Option<Login> {
     let needs_certificate =
         listener.tls.as_ref().is_some_and(|tls| tls.get("ssl.client.auth") == Some("required"));
     (listener.protocol.is_sasl() && !needs_certificate).then(|| Login {
-        protocol: if listener.protocol.is_tls() { Protocol::SaslSsl } else { Protocol::SaslPlaintext },
+        protocol: if listener.protocol.is_tls() {
+            SecurityProtocol::SaslSsl
+        } else {
+            SecurityProtocol::SaslPlaintext
+        },
         mechanisms: listener.sasl_mechanisms(),
         token_url: state.token_url(),
     })

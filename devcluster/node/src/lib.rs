@@ -35,7 +35,7 @@ pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 
 pub use api::table::served;
-pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol, SocketRules};
+pub use config::listeners::{ListenerConfig, Listeners, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
 pub use config::{
     BadProperty, NodeConfig, Profile, QuorumMode, Roles, Settings, SettingsError, StoreCheck, Voter,

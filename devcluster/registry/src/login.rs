@@ -4,9 +4,9 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use hyper::header::{AUTHORIZATION, HeaderValue};
-use kr_client::options::security::Protocol;
 use kr_client::options::{Secret, Security};
 use kr_client::{Client, ErrorClass, Options};
+use kr_kafka::listener::SecurityProtocol;
 
 use crate::error::{ApiError, Code};
 use crate::http::{HeaderMap, authorization, basic_credentials};
@@ -23,7 +23,7 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(4);
 #[derive(Clone, Debug)]
 pub struct Login {
     /// Protocol of the listener.
-    pub protocol: Protocol,
+    pub protocol: SecurityProtocol,
     /// Names of its mechanisms.
     pub mechanisms: Vec<&'static str>,
     /// Endpoint that exchanges a user and a password for a token, for clients that have only HTTP basic authentication.

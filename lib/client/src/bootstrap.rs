@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kafka_protocol::messages::{DescribeClusterRequest, MetadataRequest};
+use kr_kafka::listener::SecurityProtocol;
 use kr_wire::messages::MetadataResponse;
 
 use crate::calls::Call;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
-use crate::options::security::Protocol;
 use crate::options::{Address, Options};
 use crate::security_error::SecurityError;
 use crate::task_set::TaskSet;
@@ -34,7 +34,7 @@ const SLOW_HEAD_START: Duration = Duration::from_millis(250);
 pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
     // An error in the client's own stores or credentials affects all brokers.
     options.prepare_security()?;
-    let is_quick = options.security.protocol() == Protocol::Plaintext && options.tunnel.is_direct();
+    let is_quick = options.security.protocol() == SecurityProtocol::Plaintext && options.tunnel.is_direct();
     let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
     let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), TaskSet::new());
     let mut last = None;

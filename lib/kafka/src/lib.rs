@@ -7,6 +7,7 @@ pub mod configs;
 pub mod features;
 pub mod finding;
 pub mod jaas;
+pub mod listener;
 pub mod properties;
 pub mod quota;
 pub mod re2;

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::listener::split_name;
 
 use super::{Check, Facts, Input, Rule, Step, is_copied};
 use crate::java;
@@ -68,5 +69,5 @@ fn addresses(brokers: &BTreeMap<String, Read<BrokerNode>>) -> BTreeMap<&str, &St
 
 /// `HOST:PORT` of `NAME://HOST:PORT`.
 fn address(endpoint: &str) -> Option<&str> {
-    endpoint.split_once("://").map(|(_, address)| address)
+    split_name(endpoint).map(|(_, address)| address)
 }

@@ -3,7 +3,8 @@
 //! Two nodes are on one machine if other nodes reach them under the same host. That does not hold for containers and
 //! forwarded ports, where only the advertised addresses are compared.
 
-use kr_kafka::properties::{Listener, Properties, has_placeholder};
+use kr_kafka::listener::Listener;
+use kr_kafka::properties::{Properties, has_placeholder};
 
 /// Address that two nodes use.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

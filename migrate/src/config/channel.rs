@@ -6,9 +6,8 @@
 use std::collections::BTreeMap;
 
 use kr_client::options::jaas;
-use kr_kafka::properties::{
-    PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, listener_prefix, login_key,
-};
+use kr_kafka::listener::SecurityProtocol;
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix, login_key};
 
 use super::draft::Draft;
 use super::effective::is_listener_setting;
@@ -94,8 +93,11 @@ impl Channel {
 pub(super) fn map_protocol(draft: &mut Draft, listener: &str, protocol: &str, why: &'static str) {
     let written = draft.get(PROTOCOL_MAP).filter(|map| !map.is_empty());
     if written.is_none() || draft.properties.protocol(listener).is_none() {
-        let defaults =
-            PROTOCOLS.into_iter().filter(|name| *name != listener).map(|name| format!("{name}:{name}"));
+        let defaults = SecurityProtocol::ALL
+            .map(SecurityProtocol::name)
+            .into_iter()
+            .filter(|name| *name != listener)
+            .map(|name| format!("{name}:{name}"));
         let before = written.map_or_else(|| defaults.collect::<Vec<_>>().join(","), str::to_owned);
         draft.set(PROTOCOL_MAP, &format!("{before},{listener}:{protocol}"), why);
     }

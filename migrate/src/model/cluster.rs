@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::listener::SecurityProtocol;
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, other};
@@ -25,8 +26,6 @@ pub type Registrations = BTreeMap<String, Read<BrokerNode>>;
 
 /// Path of the node that holds the progress of a migration.
 pub(crate) const MIGRATION: &str = "/migration";
-/// Names of the protocols that a listener can have.
-const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
 /// Current controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,7 +103,10 @@ fn broker(node: &Node) -> Result<BrokerNode, String> {
         }
     };
     for protocol in object.object("listener_security_protocol_map")?.into_iter().flat_map(Map::values) {
-        if !protocol.as_str().is_some_and(|name| PROTOCOLS.contains(&name.to_uppercase().as_str())) {
+        if !protocol
+            .as_str()
+            .is_some_and(|name| SecurityProtocol::ALL.iter().any(|known| known.name() == name.to_uppercase()))
+        {
             return Err(other("listener_security_protocol_map", protocol, "a protocol"));
         }
     }

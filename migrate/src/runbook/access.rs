@@ -1,7 +1,8 @@
 //! Addresses, credentials and inputs that the commands of a runbook use. Credentials are names of contexts, paths and
 //! references, never secrets.
 
-use kr_kafka::properties::{Listener, has_placeholder};
+use kr_kafka::listener::Listener;
+use kr_kafka::properties::has_placeholder;
 
 use super::Cluster;
 use crate::config::effective::ENCODER_SECRET;

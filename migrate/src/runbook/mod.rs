@@ -6,7 +6,7 @@
 //! ```
 //! Commands are only generated here, never run. All output formats ([`text`]) contain the same steps.
 
-use kr_kafka::properties::Listener;
+use kr_kafka::listener::Listener;
 use kr_text::shell::quoted;
 use schemars::JsonSchema;
 use serde::Serialize;

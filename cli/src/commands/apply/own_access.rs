@@ -1,8 +1,8 @@
 //! Refuses a plan that locks out its own user: by ACLs, or by deleting or replacing the credential of this connection.
 
 use kr_client::admin::{AclOperation, ResourceType};
-use kr_client::options::security::Protocol;
 use kr_kafka::acl::VISIBILITY_PROBE;
+use kr_kafka::listener::SecurityProtocol;
 use kr_ops::manifest::plan::{Caller, Change, Right, Stage, lockout};
 use kr_ops::manifest::{Manifest, Mechanism};
 
@@ -89,8 +89,8 @@ fn principal(client: &Client) -> Option<String> {
     let has_name =
         |mechanism: &str| mechanism.eq_ignore_ascii_case("PLAIN") || Mechanism::named(mechanism).is_some();
     let name = match security.protocol() {
-        Protocol::Ssl if security.tls().key.is_some() => None,
-        Protocol::Plaintext | Protocol::Ssl => Some("ANONYMOUS"),
+        SecurityProtocol::Ssl if security.tls().key.is_some() => None,
+        SecurityProtocol::Plaintext | SecurityProtocol::Ssl => Some("ANONYMOUS"),
         _ => sasl
             .username
             .as_deref()

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
-use kr_client::options::security::Protocol;
 use kr_client::options::{Secret, jaas};
+use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::runbook::ZooKeeperAccess;
@@ -148,7 +148,7 @@ impl ZooKeeperArgs {
             options.set_property(key, &file.display().to_string()).map_err(wrong)?;
         }
         if is_tls {
-            options.security.set_protocol(Protocol::Ssl);
+            options.security.set_protocol(SecurityProtocol::Ssl);
         }
         options.prepare_security().map_err(wrong)?;
         Ok(options)

@@ -4,6 +4,7 @@
 use kr_client::admin::{Nodes, QuorumReplica, QuorumStatus};
 use kr_client::health::{ReplicaState, SILENT_AFTER};
 use kr_client::options::Address;
+use kr_kafka::listener;
 use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
 use crate::commands::prelude::*;
@@ -37,7 +38,7 @@ fn directory(text: &str) -> Result<DirectoryId, String> {
 
 fn endpoint(text: &str) -> Result<(String, Address), String> {
     let (name, address) =
-        text.split_once("://").ok_or_else(|| format!("`{text}` is not NAME://HOST:PORT"))?;
+        listener::split_name(text).ok_or_else(|| format!("`{text}` is not NAME://HOST:PORT"))?;
     let address = address.parse().map_err(|error: kr_client::options::OptionsError| error.to_string())?;
     Ok((name.to_owned(), address))
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::options::secret::redact;
+use kr_kafka::listener::SecurityProtocol;
 use serde_json::Value;
 
 use super::{FoundSecret, ImportedContext};
@@ -175,12 +176,12 @@ impl<'a> ClusterEntry<'a> {
             self.imported.note(format!("ignored settings: {}", ignored.join(", ")));
         }
         let protocol = match (self.has_sasl, self.has_tls) {
-            (true, true) => "SASL_SSL",
-            (true, false) => "SASL_PLAINTEXT",
-            (false, true) => "SSL",
+            (true, true) => SecurityProtocol::SaslSsl,
+            (true, false) => SecurityProtocol::SaslPlaintext,
+            (false, true) => SecurityProtocol::Ssl,
             (false, false) => return self.imported,
         };
-        self.imported.properties.insert(0, ("security.protocol".to_owned(), protocol.to_owned()));
+        self.imported.properties.insert(0, ("security.protocol".to_owned(), protocol.to_string()));
         self.imported
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use kr_kafka::listener::Listener;
 use rcgen::KeyPair;
 
 use super::authority::{Authority, CertificateSubject, CertifiedKey};
@@ -72,11 +73,8 @@ fn hosts(state: &State) -> BTreeSet<String> {
     hosts.extend(state.advertise.as_ref().map(|address| address.host.clone()));
     let lists =
         ["listeners", "advertised.listeners"].into_iter().filter_map(|name| state.properties.get(name));
-    let listed = lists.flat_map(|list| list.split(',')).filter_map(|entry| {
-        let (host, _port) = entry.split_once("://")?.1.rsplit_once(':')?;
-        Some(host.trim_matches(['[', ']']).to_owned())
-    });
-    hosts.extend(listed);
+    let listed = lists.flat_map(|list| list.split(',')).filter_map(Listener::parse);
+    hosts.extend(listed.map(|listener| listener.bare_host().to_owned()));
     hosts.retain(|host| !["", "0.0.0.0", "::"].contains(&host.as_str()));
     hosts
 }

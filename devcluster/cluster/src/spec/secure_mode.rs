@@ -1,6 +1,6 @@
 //! Values of `--secure` and `--wrong-certificate`, and the first users of each mode.
 
-use kr_node::SecurityProtocol;
+use kr_kafka::listener::SecurityProtocol;
 use serde::{Deserialize, Serialize};
 
 /// Name of the super user.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use kr_client::options::jaas;
+use kr_kafka::listener::split_name;
 
 use crate::spec::secure_mode::{ADMIN, SecureMode};
 
@@ -33,7 +34,7 @@ pub(crate) fn planned_properties(mode: Option<SecureMode>, own: &Properties) -> 
 pub(crate) fn of_first_listener(mode: SecureMode, own: &Properties, name: &str) -> String {
     let controller = own.get("controller.listener.names").map_or("CONTROLLER", |name| name.trim());
     let entries = own.get("listeners").into_iter().flat_map(|listeners| listeners.split(','));
-    let mut names = entries.filter_map(|entry| Some(entry.split_once("://")?.0.trim()));
+    let mut names = entries.filter_map(|entry| Some(split_name(entry)?.0.trim()));
     let listener =
         names.find(|name| !name.eq_ignore_ascii_case(controller)).unwrap_or(mode.protocol().name());
     format!("listener.name.{}.{name}", listener.to_ascii_lowercase())

@@ -6,9 +6,10 @@
 use std::path::Path;
 
 use kr_devcluster::NodeState;
-use kr_kafka::properties::{Listener, Properties};
+use kr_kafka::listener::{Listener, SecurityProtocol};
+use kr_kafka::properties::Properties;
 use kr_kafka::{configs, jaas};
-use kr_node::{ListenerConfig, SecurityProtocol};
+use kr_node::ListenerConfig;
 
 use super::source::{Settings, Source, add_super_user, jaas_entry, mechanisms, of_listener, prefix};
 use crate::detach::machine_configs;

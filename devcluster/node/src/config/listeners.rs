@@ -9,50 +9,11 @@ use std::fmt;
 use std::net::IpAddr;
 
 use kr_kafka::configs::list;
+use kr_kafka::listener::{Listener, SecurityProtocol};
 use kr_kafka::quota::ENFORCE_QUOTAS;
 
 use super::login::{ListenerError, ListenerProperties, SaslSettings, TlsSettings};
 use crate::event::{BROKER_LISTENER, CONTROLLER_LISTENER, EXTERNAL_LISTENER};
-
-/// Security protocol of a listener. The values are those of Kafka's protocol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SecurityProtocol {
-    /// No encryption and no login.
-    Plaintext = 0,
-    /// TLS, optionally with client certificates.
-    Ssl = 1,
-    /// SASL without encryption.
-    SaslPlaintext = 2,
-    /// SASL inside TLS.
-    SaslSsl = 3,
-}
-
-impl SecurityProtocol {
-    /// Returns the value of `security.protocol`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Plaintext => "PLAINTEXT",
-            Self::Ssl => "SSL",
-            Self::SaslPlaintext => "SASL_PLAINTEXT",
-            Self::SaslSsl => "SASL_SSL",
-        }
-    }
-
-    /// Returns true if the protocol uses TLS.
-    pub fn is_tls(self) -> bool {
-        matches!(self, Self::Ssl | Self::SaslSsl)
-    }
-
-    /// Returns true if the protocol uses SASL.
-    pub fn is_sasl(self) -> bool {
-        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
-    }
-
-    fn named(name: &str) -> Option<Self> {
-        let all = [Self::Plaintext, Self::Ssl, Self::SaslPlaintext, Self::SaslSsl];
-        all.into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(name.trim()))
-    }
-}
 
 /// Settings of one listener.
 #[derive(Clone)]
@@ -276,9 +237,8 @@ fn addresses(properties: &Properties, property: &str) -> Result<Vec<Address>, Li
 }
 
 fn parse_address(text: &str) -> Option<Address> {
-    let (name, rest) = text.split_once("://")?;
-    let (host, port) = rest.rsplit_once(':')?;
-    let host = host.trim_start_matches('[').trim_end_matches(']');
+    let listener = Listener::parse(text)?;
+    let (name, host) = (listener.name, listener.bare_host());
     let consists_of =
         |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
     if name.is_empty() || !consists_of(name, "_-") || !consists_of(host, "_-.:%") {
@@ -286,7 +246,7 @@ fn parse_address(text: &str) -> Option<Address> {
     }
     let is_wildcard = host.is_empty() || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
     let host = (!is_wildcard).then(|| host.to_owned());
-    Some(Address { name: name.to_ascii_uppercase(), host, port: port.parse().ok()? })
+    Some(Address { name: name.to_ascii_uppercase(), host, port: listener.port })
 }
 
 fn inter_broker(properties: &Properties, brokers: &[ListenerConfig]) -> Result<usize, ListenerError> {

@@ -2,7 +2,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use crate::config::listeners::{Listeners, SecurityProtocol};
+use kr_kafka::listener::SecurityProtocol;
+
+use crate::config::listeners::Listeners;
 use crate::event::Listener;
 
 /// Listener and address that a client connected to.

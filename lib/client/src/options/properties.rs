@@ -9,7 +9,9 @@ mod registry;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::security::{Algorithm, Material, MaterialLocation, Protocol};
+use kr_kafka::listener::SecurityProtocol;
+
+use super::security::{Algorithm, Material, MaterialLocation};
 use super::value::{InvalidValue, filled, hidden};
 use super::{Options, OptionsError, aws, login_module, secret, tunnel};
 
@@ -125,7 +127,7 @@ const TABLE: &[Property] = &[
     row("retry.backoff.max.ms", &[], "longest pause between retries", |o, _, v| millis(&mut o.retry_backoff_max, v)),
     row("socket.connection.setup.timeout.ms", &[], "maximum time to connect", |o, _, v| millis(&mut o.connect_timeout, v)),
     row("security.protocol", &[], "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", |o, _, v| {
-        o.security.set_protocol(Protocol::named(v).ok_or(InvalidValue::Wanted("PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"))?);
+        o.security.set_protocol(SecurityProtocol::named(v).ok_or(InvalidValue::Wanted("PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"))?);
         Ok(())
     }),
 
@@ -415,7 +417,7 @@ mod tests {
         ]);
         for options in [&java, &librdkafka] {
             let security = &options.security;
-            assert_eq!(security.protocol(), Protocol::SaslSsl);
+            assert_eq!(security.protocol(), SecurityProtocol::SaslSsl);
             assert_eq!(security.sasl().mechanism.as_deref(), Some("SCRAM-SHA-256"));
             assert_eq!(security.sasl().username.as_deref(), Some("x"));
             assert_eq!(security.sasl().password.as_ref().map(Secret::expose), Some("y"));

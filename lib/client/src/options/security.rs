@@ -3,56 +3,15 @@
 //! [`crate::connection`] loads the certificate stores and keys, once for all connections.
 
 use std::any::Any;
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+
+use kr_kafka::listener::SecurityProtocol;
 
 use super::Secret;
 use super::aws::AwsOptions;
 
 pub use super::tls::{Material, MaterialLocation, TlsOptions};
-
-kr_text::named_enum! {
-    /// `security.protocol`.
-    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-    pub enum Protocol {
-        /// No encryption, no authentication.
-        #[default]
-        Plaintext = "PLAINTEXT",
-        /// TLS. A client certificate can be used for authentication.
-        Ssl = "SSL",
-        /// SASL without encryption.
-        SaslPlaintext = "SASL_PLAINTEXT",
-        /// SASL with TLS.
-        SaslSsl = "SASL_SSL",
-    }
-
-    /// Returns the name in Kafka.
-    pub fn name;
-}
-
-impl Protocol {
-    /// Finds a protocol by its name in Kafka, ignoring case.
-    pub fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(name.trim()))
-    }
-
-    /// Returns true if the protocol uses TLS.
-    pub fn is_tls(self) -> bool {
-        matches!(self, Self::Ssl | Self::SaslSsl)
-    }
-
-    /// Returns true if the protocol uses SASL.
-    pub fn is_sasl(self) -> bool {
-        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
-    }
-}
-
-impl fmt::Display for Protocol {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
 
 /// SASL properties.
 #[derive(Clone, Debug, Default)]
@@ -179,7 +138,7 @@ pub(crate) type DerivedState = OnceLock<Box<dyn Any + Send + Sync>>;
 /// Derived state is recomputed after a change; unchanged clones share it.
 #[derive(Clone, Debug, Default)]
 pub struct Security {
-    protocol: Protocol,
+    protocol: SecurityProtocol,
     tls: TlsOptions,
     sasl: SaslOptions,
     derived: Arc<DerivedState>,
@@ -187,7 +146,7 @@ pub struct Security {
 
 impl Security {
     /// `security.protocol`.
-    pub fn protocol(&self) -> Protocol {
+    pub fn protocol(&self) -> SecurityProtocol {
         self.protocol
     }
 
@@ -202,7 +161,7 @@ impl Security {
     }
 
     /// Sets `security.protocol`.
-    pub fn set_protocol(&mut self, protocol: Protocol) {
+    pub fn set_protocol(&mut self, protocol: SecurityProtocol) {
         self.protocol = protocol;
         self.forget();
     }
@@ -232,12 +191,6 @@ impl Security {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn protocol_names_ignore_case() {
-        assert_eq!(Protocol::named(" sasl_ssl"), Some(Protocol::SaslSsl));
-        assert_eq!(Protocol::named("TLS"), None);
-    }
 
     #[test]
     fn secrets_do_not_show_in_debug() {

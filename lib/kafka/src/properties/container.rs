@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use kr_text::env_file::{self, Variables};
 
-use super::{Listener, Properties, keys};
+use super::{Properties, keys};
+use crate::listener::Listener;
 
 const PREFIX: &str = "KAFKA_";
 const BITNAMI_PREFIX: &str = "KAFKA_CFG_";

@@ -20,8 +20,8 @@ pub mod keys;
 mod node;
 
 use container::Container;
-pub use node::{Listener, listener_prefix, login_key};
-pub use node::{PROTOCOL_MAP, PROTOCOLS};
+pub use node::PROTOCOL_MAP;
+pub use node::{listener_prefix, login_key};
 
 /// Settings of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]

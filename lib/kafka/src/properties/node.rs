@@ -1,9 +1,8 @@
 //! Properties of a node according to its settings: role, id, listeners and their protocols (Kafka: `KafkaConfig`).
 
 use super::{Properties, has_placeholder, keys};
+use crate::listener::{Listener, SecurityProtocol};
 
-/// Kafka's security protocols. A listener with such a name needs no entry in the protocol map.
-pub const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 /// Setting that maps listener names to protocols.
 pub const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 
@@ -15,36 +14,6 @@ pub fn listener_prefix(listener: &str) -> String {
 /// Returns the key of the JAAS login for a listener and a SASL mechanism.
 pub fn login_key(listener: &str, mechanism: &str) -> String {
     format!("{}{}.sasl.jaas.config", listener_prefix(listener), mechanism.to_lowercase())
-}
-
-/// Listener in the format `NAME://host:port`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Listener<'a> {
-    /// Name of the listener.
-    pub name: &'a str,
-    /// Host, or empty for all addresses.
-    pub host: &'a str,
-    /// Port.
-    pub port: u16,
-}
-
-impl<'a> Listener<'a> {
-    /// Parses a listener. Returns `None` if it is malformed.
-    pub fn parse(text: &'a str) -> Option<Self> {
-        let (name, address) = text.trim().split_once("://")?;
-        let (host, port) = address.rsplit_once(':')?;
-        Some(Self { name, host, port: port.parse().ok()? })
-    }
-
-    /// Returns true if the listener has this name. Kafka ignores the case.
-    pub fn is_named(&self, name: &str) -> bool {
-        self.name.eq_ignore_ascii_case(name)
-    }
-
-    /// Returns true if the host is a specific address rather than all addresses of the machine.
-    pub fn is_one_address(&self) -> bool {
-        !["", "0.0.0.0", "[::]"].contains(&self.host)
-    }
 }
 
 impl Properties {
@@ -103,7 +72,7 @@ impl Properties {
 
     /// Returns the security protocol of a listener, or `None` if it is not configured.
     pub fn protocol(&self, listener: &str) -> Option<&'static str> {
-        let named = |name: &str| PROTOCOLS.into_iter().find(|known| known.eq_ignore_ascii_case(name.trim()));
+        let named = |name: &str| SecurityProtocol::named(name).map(SecurityProtocol::name);
         let map = self.list(PROTOCOL_MAP);
         if map.is_empty() {
             return named(listener).or_else(|| self.is_plaintext_by_default(listener).then_some("PLAINTEXT"));
@@ -116,7 +85,8 @@ impl Properties {
     fn is_plaintext_by_default(&self, listener: &str) -> bool {
         let controller = self.list("controller.listener.names");
         let bound = self.bound_listeners().into_iter().map(|own| own.name);
-        let is_secured = bound.chain(controller.iter().copied()).any(|name| PROTOCOLS[1..].contains(&name));
+        let secured = &SecurityProtocol::ALL.map(SecurityProtocol::name)[1..];
+        let is_secured = bound.chain(controller.iter().copied()).any(|name| secured.contains(&name));
         self.is_kraft() && controller.contains(&listener) && !is_secured
     }
 

@@ -1,5 +1,6 @@
 //! Listeners, directories and ZooKeeper of a stand-in: all of them move to this machine.
 
+use kr_kafka::listener::split_name;
 use kr_kafka::properties::{has_placeholder, listener_prefix};
 
 use super::node::{Layer, Node, USER};
@@ -94,7 +95,7 @@ fn adapt_limits(layer: &mut Layer) {
 /// Returns the names in a list of listeners, whose hosts and ports may be placeholders.
 fn listener_names(list: &str) -> Vec<String> {
     let is_name = |name: &&str| name.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
-    let names = list.split(',').filter_map(|listener| Some(listener.trim().split_once("://")?.0));
+    let names = list.split(',').filter_map(|listener| Some(split_name(listener)?.0));
     names.filter(is_name).map(str::to_owned).collect()
 }
 

@@ -7,6 +7,7 @@ use std::num::NonZeroU32;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_kafka::configs::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
+use kr_kafka::listener::split_name;
 use kr_migrate::model::Model;
 use kr_migrate::tree::{Acl, Stat, Tree};
 use ring::{digest, hmac, pbkdf2};
@@ -87,7 +88,7 @@ fn closed_registration(original: &Tree, path: &str, layout: &mut Layout) -> Stri
     let given = document(original, path).unwrap_or_default();
     let endpoints = given["endpoints"].as_array().into_iter().flatten();
     let mut names: Vec<&str> =
-        endpoints.filter_map(|endpoint| Some(endpoint.as_str()?.split_once("://")?.0)).collect();
+        endpoints.filter_map(|endpoint| Some(split_name(endpoint.as_str()?)?.0)).collect();
     if names.is_empty() {
         names.push("PLAINTEXT");
     }

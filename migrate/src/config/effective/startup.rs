@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_client::options::jaas;
-use kr_kafka::properties::{Listener, PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, login_key};
+use kr_kafka::listener::{Listener, SecurityProtocol};
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, login_key};
 
 use super::{Violation, number};
 
@@ -143,7 +144,7 @@ fn listener_roles(node: &Properties) -> Vec<Violation> {
     let (bound, advertised) = (node.bound_listeners(), node.advertised_listeners());
     let inter_broker = node.inter_broker_listener();
     let mut found = Vec::new();
-    let is_protocol = |name: &str| PROTOCOLS.iter().any(|known| known.eq_ignore_ascii_case(name.trim()));
+    let is_protocol = |name: &str| SecurityProtocol::named(name).is_some();
     if !node
         .list(PROTOCOL_MAP)
         .iter()

@@ -1,9 +1,9 @@
 //! State of the login of one connection.
 
+use kr_kafka::listener::SecurityProtocol;
 use kr_wire::time::Mono;
 
 use super::sasl::Exchange;
-use crate::config::listeners::SecurityProtocol;
 use crate::config::login::{EnabledMechanism, Mechanism};
 
 /// Number of ApiVersions requests before a login. Clients send another one if the previous one has failed.
