@@ -10,6 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::scram::ScramMechanism;
 use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
@@ -206,7 +207,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
             "{:?} {:?} {:?} {}",
             credential.salt, credential.stored_key, credential.server_key, credential.iterations
         );
-        ((CREDENTIAL, user.clone(), self::mechanism(*mechanism).to_owned()), value)
+        ((CREDENTIAL, user.clone(), self::ScramMechanism::from_wire(*mechanism).name().to_owned()), value)
     });
     let acls = image.acls().values().map(|acl| {
         let (resource, entry) = describe_acl(acl);
@@ -234,11 +235,6 @@ fn quota_entity<'a>(entity: impl Iterator<Item = (&'a String, &'a Option<String>
         format!("{kind} {}", name.as_deref().filter(|name| !name.is_empty()).unwrap_or("<default>"))
     };
     entity.map(part).collect::<Vec<_>>().join(", ")
-}
-
-/// Name of a mechanism by its number in records.
-fn mechanism(number: i8) -> &'static str {
-    if number == 1 { "SCRAM-SHA-256" } else { "SCRAM-SHA-512" }
 }
 
 /// Kind of a difference in a partition.

@@ -12,6 +12,7 @@ pub mod properties;
 pub mod quota;
 pub mod re2;
 pub mod release;
+pub mod sasl;
 pub mod scram;
 pub mod secret_keys;
 pub mod topic_name;

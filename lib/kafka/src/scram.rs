@@ -1,20 +1,45 @@
-//! Arithmetic of SCRAM (RFC 5802) for clients, brokers and the controller. Messages are parsed by their users.
+//! Mechanisms and arithmetic of SCRAM (RFC 5802) for clients, brokers and the controller. Messages are parsed by their users.
 
 use std::num::NonZeroU32;
 
 use kr_wire::metadata_records::UserScramCredentialRecord;
 use ring::{digest, hmac, pbkdf2};
 
+use crate::wire_enum;
+
 /// Minimum number of iterations, as in RFC 7677 and Kafka. With fewer, an attacker could guess the password.
 pub const MIN_ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("it is not zero");
 
-/// Hash function of a SCRAM mechanism. The values are those of Kafka's protocol.
+wire_enum! {
+    /// Mechanism of a credential (`ScramMechanism`).
+    ScramMechanism {
+        /// SCRAM with SHA-256.
+        Sha256 = 1 "SCRAM-SHA-256";
+        /// SCRAM with SHA-512.
+        Sha512 = 2 "SCRAM-SHA-512";
+        _ = "UNKNOWN";
+    }
+}
+
+impl ScramMechanism {
+    /// Finds a mechanism by its name, ignoring case and surrounding spaces.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::KNOWN.iter().copied().find(|mechanism| mechanism.name().eq_ignore_ascii_case(name.trim()))
+    }
+
+    /// Salts a password with the hash function of the mechanism. Returns `None` for an unknown mechanism.
+    pub fn salted(self, password: &str, salt: &[u8], iterations: NonZeroU32) -> Option<Vec<u8>> {
+        Some(Hash::from_wire(self.to_wire())?.salted_password(password, salt, iterations))
+    }
+}
+
+/// Hash function of a known [`ScramMechanism`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hash {
     /// SHA-256.
-    Sha256 = 1,
+    Sha256,
     /// SHA-512.
-    Sha512 = 2,
+    Sha512,
 }
 
 impl Hash {
@@ -23,14 +48,14 @@ impl Hash {
 
     /// Returns the hash function of a mechanism number.
     pub fn from_wire(mechanism: i8) -> Option<Self> {
-        Self::ALL.into_iter().find(|hash| *hash as i8 == mechanism)
+        Self::ALL.into_iter().find(|hash| hash.mechanism().to_wire() == mechanism)
     }
 
-    /// Returns the name of the mechanism that uses the hash function.
-    pub fn mechanism(self) -> &'static str {
+    /// Returns the mechanism that uses the hash function.
+    pub fn mechanism(self) -> ScramMechanism {
         match self {
-            Self::Sha256 => "SCRAM-SHA-256",
-            Self::Sha512 => "SCRAM-SHA-512",
+            Self::Sha256 => ScramMechanism::Sha256,
+            Self::Sha512 => ScramMechanism::Sha512,
         }
     }
 
@@ -55,7 +80,7 @@ impl Hash {
     ) -> UserScramCredentialRecord {
         UserScramCredentialRecord {
             name: user.to_owned(),
-            mechanism: self as i8,
+            mechanism: self.mechanism().to_wire(),
             salt: salt.to_vec().into(),
             stored_key: self.digest(&self.client_key(salted_password)).into(),
             server_key: self.server_key(salted_password).into(),

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::scram::ScramMechanism;
 use kr_wire::metadata_records::{ClientQuotaRecord, MetadataRecord, QuotaEntity, UserScramCredentialRecord};
 
 use super::batches::Batches;
@@ -12,8 +13,6 @@ use super::sync;
 use crate::java;
 use crate::model::{Config, DEFAULT_ENTITY, Model, NodeProblem, Read};
 
-/// Mechanisms by their name in a node and Kafka's number.
-const MECHANISMS: [(&str, i8); 2] = [("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
 /// The fields of a credential.
 const SCRAM_FIELDS: [&str; 4] = ["salt", "stored_key", "server_key", "iterations"];
 
@@ -46,7 +45,8 @@ fn entities(
         let path = format!("{parent}/{name}");
         let mut config = config.as_ref().map_err(Clone::clone)?.clone();
         let entity = part(kind, name, &path)?;
-        for (mechanism, number) in MECHANISMS {
+        for known in ScramMechanism::KNOWN {
+            let (mechanism, number) = (known.name(), known.to_wire());
             let Some(value) = config.remove(mechanism) else { continue };
             let Some(credential) = scram(&value) else {
                 // The value is a secret, so it is not shown.
@@ -106,7 +106,7 @@ pub(crate) fn quota_problem(key: &str, value: &str, is_ip: bool) -> Option<Strin
 
 /// Returns true if a key is a SCRAM mechanism that migrates.
 pub(crate) fn is_mechanism(key: &str) -> bool {
-    MECHANISMS.iter().any(|(name, _)| *name == key)
+    ScramMechanism::KNOWN.iter().any(|known| known.name() == key)
 }
 
 /// Reads a credential; name and mechanism are not set.

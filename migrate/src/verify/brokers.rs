@@ -12,6 +12,7 @@ use kr_client::admin::{
 };
 use kr_client::cluster_view::Topic;
 use kr_kafka::configs::{self, Kind, Update};
+use kr_kafka::scram::ScramMechanism;
 use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
@@ -200,7 +201,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
     });
     let credentials =
         log.scram().iter().filter(|_| reported.users.is_some()).map(|((mechanism, user), credential)| {
-            let key = (CREDENTIAL, user.clone(), super::mechanism(*mechanism).to_owned());
+            let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
             (key, credential.iterations.to_string())
         });
     plain.chain(partitions).chain(credentials).collect()

@@ -6,12 +6,12 @@ use std::num::NonZeroU32;
 use kr_client::Error;
 use kr_client::admin::{
     Acl, ConfigEdit, ConfigTarget, CredentialChange, NewPartitions, NewTopic, QuotaEdits, QuotaEntity,
-    ScramMechanism,
 };
 use kr_client::undo::{AclEntry, ConfigsBefore, QuotaBefore, TopicBefore, UndoData};
+use kr_kafka::scram::ScramMechanism;
 use kr_ops::denied;
 use kr_ops::manifest::plan::{Change, Stage};
-use kr_ops::manifest::{Mechanism, Object, Topic};
+use kr_ops::manifest::{Object, Topic};
 use kr_wire::ids::NodeId;
 
 use super::passwords::Passwords;
@@ -89,13 +89,6 @@ pub fn nodes(assignment: &[Vec<i32>]) -> Vec<Vec<NodeId>> {
     assignment.iter().map(|brokers| brokers.iter().copied().map(NodeId).collect()).collect()
 }
 
-fn scram(mechanism: Mechanism) -> ScramMechanism {
-    match mechanism {
-        Mechanism::Sha256 => ScramMechanism::Sha256,
-        Mechanism::Sha512 => ScramMechanism::Sha512,
-    }
-}
-
 fn rejected<K, T>(
     results: impl IntoIterator<Item = (K, Result<T, Error>)>,
     object: fn(K) -> Object,
@@ -121,10 +114,10 @@ impl Requests {
         for change in changes.into_iter().cloned() {
             match change {
                 Change::SetCredential { user, mechanism, iterations, .. } => {
-                    all.credentials.push((user, scram(mechanism), Some(iterations)));
+                    all.credentials.push((user, mechanism, Some(iterations)));
                 }
                 Change::DeleteCredential { user, mechanism, .. } => {
-                    all.credentials.push((user, scram(mechanism), None))
+                    all.credentials.push((user, mechanism, None))
                 }
                 Change::AddAcl(acl) | Change::RemoveAcl(acl) => all.acls.push(acl),
                 Change::CreateTopic { name, topic } => all.new_topics.push(new_topic(&name, &topic)),

@@ -3,8 +3,9 @@
 use kr_client::admin::{AclOperation, ResourceType};
 use kr_kafka::acl::VISIBILITY_PROBE;
 use kr_kafka::listener::SecurityProtocol;
+use kr_kafka::scram::ScramMechanism;
+use kr_ops::manifest::Manifest;
 use kr_ops::manifest::plan::{Caller, Change, Right, Stage, lockout};
-use kr_ops::manifest::{Manifest, Mechanism};
 
 use super::passwords::Passwords;
 use crate::commands::acl::authorizer::{Authorizer, knows_subnets};
@@ -42,8 +43,8 @@ pub fn check_credential(client: &Client, changes: &[Change], passwords: &Passwor
     let security = &client.options().security;
     let sasl = security.sasl();
     let own_mechanism =
-        sasl.mechanism.as_deref().and_then(Mechanism::named).filter(|_| security.protocol().is_sasl());
-    let is_own = |user: &String, mechanism: &Mechanism| {
+        sasl.mechanism.as_deref().and_then(ScramMechanism::named).filter(|_| security.protocol().is_sasl());
+    let is_own = |user: &String, mechanism: &ScramMechanism| {
         sasl.username.as_ref() == Some(user) && own_mechanism == Some(*mechanism)
     };
     let is_other = |user: &String| passwords.get(user).is_some_and(|new| sasl.password.as_ref() != Some(new));
@@ -86,8 +87,9 @@ async fn caller(client: &Client) -> Result<Caller, CliError> {
 fn principal(client: &Client) -> Option<String> {
     let security = &client.options().security;
     let sasl = security.sasl();
-    let has_name =
-        |mechanism: &str| mechanism.eq_ignore_ascii_case("PLAIN") || Mechanism::named(mechanism).is_some();
+    let has_name = |mechanism: &str| {
+        mechanism.eq_ignore_ascii_case("PLAIN") || ScramMechanism::named(mechanism).is_some()
+    };
     let name = match security.protocol() {
         SecurityProtocol::Ssl if security.tls().key.is_some() => None,
         SecurityProtocol::Plaintext | SecurityProtocol::Ssl => Some("ANONYMOUS"),

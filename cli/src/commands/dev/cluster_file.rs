@@ -10,8 +10,9 @@ use kr_client::options::Secret;
 use kr_devcluster::{
     ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name, requires_login,
 };
+use kr_kafka::scram::ScramMechanism;
 use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
-use kr_ops::manifest::{Loaded, Manifest, Mechanism, Object, password_variable};
+use kr_ops::manifest::{Loaded, Manifest, Object, password_variable};
 
 use super::clusters::{cluster_directory, existing, remote, up_error};
 use super::down::wait_until_gone;
@@ -152,7 +153,7 @@ impl ClusterFiles {
         };
         let is_surplus = |change: &Change| {
             matches!(change, Change::DeleteCredential { user, mechanism, .. }
-                if self.is_new && generated.contains_key(user) && (user != ADMIN || *mechanism != Mechanism::Sha512))
+                if self.is_new && generated.contains_key(user) && (user != ADMIN || *mechanism != ScramMechanism::Sha512))
         };
         Ok(planned
             .changes

@@ -9,8 +9,9 @@ use kr_client::admin::{
     ResourceType, TopicPartition,
 };
 use kr_client::{Attempt, Error, ErrorCode, cluster_view};
+use kr_kafka::scram::ScramMechanism;
 use kr_ops::manifest::plan::ClusterState;
-use kr_ops::manifest::{Manifest, Mechanism, Object, Section, Topic, User};
+use kr_ops::manifest::{Manifest, Object, Section, Topic, User};
 
 use crate::commands::prelude::*;
 
@@ -172,7 +173,7 @@ async fn users(client: &Client) -> Result<BTreeMap<String, User>, Error> {
     let mut users = BTreeMap::new();
     for (name, credentials) in client.describe_users(None).await? {
         let credentials = credentials?.into_iter().filter_map(|credential| {
-            Some((Mechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
+            Some((ScramMechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
         });
         users.insert(name, User { credentials: credentials.collect(), password: None });
     }

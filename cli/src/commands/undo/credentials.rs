@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{CredentialChange, ScramMechanism};
+use kr_client::admin::CredentialChange;
+use kr_kafka::scram::ScramMechanism;
 
 use super::undo_plan::RestoredValue;
 use crate::commands::prelude::*;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{AclFilter, CredentialChange, ScramMechanism};
+use kr_client::admin::{AclFilter, CredentialChange};
+use kr_kafka::scram::ScramMechanism;
 
 use super::Mechanism;
 use crate::commands::prelude::*;

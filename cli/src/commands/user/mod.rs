@@ -7,7 +7,7 @@ mod set;
 
 pub use set::SALT_BYTES;
 
-use kr_client::admin::ScramMechanism;
+use kr_kafka::scram::ScramMechanism;
 
 use crate::commands::prelude::*;
 

@@ -6,7 +6,8 @@ use std::num::NonZeroU32;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kr_client::ErrorCode;
-use kr_client::admin::{CredentialChange, ScramCredential, ScramMechanism};
+use kr_client::admin::{CredentialChange, ScramCredential};
+use kr_kafka::scram::ScramMechanism;
 
 use super::Mechanism;
 use crate::commands::prelude::*;

@@ -5,8 +5,9 @@
 use std::num::NonZeroU32;
 
 use kr_client::Client;
-use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange, ScramMechanism};
+use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange};
 use kr_client::options::Secret;
+use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::NodeId;
 
 use super::clients::{Login, admin_options};

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 
 use kr_kafka::acl::Acl;
 use kr_kafka::quota::QuotaEntity;
+use kr_kafka::scram::ScramMechanism;
 use kr_metadata::{Image, ResourceType};
 use kr_ops::manifest::config_value::is_throttle;
-use kr_ops::manifest::{Manifest, Mechanism, Scope, Topic, User, is_reserved_topic};
+use kr_ops::manifest::{Manifest, Scope, Topic, User, is_reserved_topic};
 
 use super::source::{Exported, Source};
 use crate::error::InterchangeError;
@@ -29,7 +30,7 @@ pub(super) fn manifest(image: &Image) -> Manifest {
     let mut users: BTreeMap<String, User> = BTreeMap::new();
     for credential in image.scram().values() {
         let user = users.entry(credential.name.clone()).or_default();
-        user.credentials.insert(mechanism(credential.mechanism), Some(credential.iterations));
+        user.credentials.insert(ScramMechanism::from_wire(credential.mechanism), Some(credential.iterations));
     }
     Manifest {
         scope: Scope::all(),
@@ -53,9 +54,4 @@ fn declared(image: &Image, topic: &kr_metadata::Topic) -> Topic {
         assignment: Vec::new(),
         configs: Some(configs.map(|(key, value)| (key.clone(), value.clone())).collect()),
     }
-}
-
-/// Converts the number of a SCRAM mechanism in the metadata.
-pub(super) fn mechanism(number: i8) -> Mechanism {
-    if number == 1 { Mechanism::Sha256 } else { Mechanism::Sha512 }
 }

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use kr_devcluster::NodeState;
 use kr_kafka::features;
+use kr_kafka::scram::ScramMechanism;
 use kr_text::yaml::{self, Layout};
 use kr_wire::ids::NodeId;
 use serde_json::{Map, Value, json};
@@ -136,7 +137,7 @@ fn format_options(source: &Source<'_>, passwords: &BTreeMap<String, String>) -> 
         }
     }
     for (mechanism, user) in image.scram().keys() {
-        let mechanism = cluster_file::mechanism(*mechanism).name();
+        let mechanism = ScramMechanism::from_wire(*mechanism).name();
         options.extend(
             passwords
                 .get(user)

@@ -1,31 +1,19 @@
 //! AlterUserScramCredentials (51) requests (KIP-554).
-//!
-//! Credentials can be stored and described, but clients connect without authentication.
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
+use kr_kafka::scram::Hash;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::alter_user_scram_credentials_request::ScramCredentialUpsertion;
 use kr_wire::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use kr_wire::messages::{AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse};
-use kr_wire::metadata_records::{MetadataRecord, RemoveUserScramCredentialRecord, UserScramCredentialRecord};
-use ring::{digest, hmac};
+use kr_wire::metadata_records::{MetadataRecord, RemoveUserScramCredentialRecord};
 
 use super::outcome::{collect, text};
 use super::{Call, Controller, Outcome, Refusal};
 
 /// Numbers of iterations that Kafka accepts.
 const ITERATIONS: std::ops::RangeInclusive<i32> = 4_096..=16_384;
-
-/// Returns the algorithms of a SCRAM mechanism, or `None` if Kafka does not support it.
-fn algorithms(mechanism: i8) -> Option<(hmac::Algorithm, &'static digest::Algorithm)> {
-    match mechanism {
-        1 => Some((hmac::HMAC_SHA256, &digest::SHA256)),
-        2 => Some((hmac::HMAC_SHA512, &digest::SHA512)),
-        _ => None,
-    }
-}
 
 /// Mechanism and record of a change, or the reason why it was rejected.
 type CredentialChange = Result<(i8, MetadataRecord), Refusal>;
@@ -58,7 +46,7 @@ impl Controller {
     }
 
     fn delete_credential(&self, user: &str, mechanism: i8) -> Result<(i8, MetadataRecord), Refusal> {
-        if algorithms(mechanism).is_none() {
+        if Hash::from_wire(mechanism).is_none() {
             return Err(unknown_mechanism());
         }
         if !self.image.scram().contains_key(&(mechanism, user.to_owned())) {
@@ -89,7 +77,7 @@ fn merge_changes(changes: Vec<CredentialChange>) -> Result<Vec<MetadataRecord>, 
 /// Derives the stored credential from the salted password (RFC 5802). The client never sends the password itself.
 fn credential(upsertion: &ScramCredentialUpsertion) -> Result<(i8, MetadataRecord), Refusal> {
     let refused = |message: &str| Err(Refusal::new(ErrorCode::UNACCEPTABLE_CREDENTIAL, message));
-    let Some((mac, hash)) = algorithms(upsertion.mechanism) else { return Err(unknown_mechanism()) };
+    let Some(hash) = Hash::from_wire(upsertion.mechanism) else { return Err(unknown_mechanism()) };
     if upsertion.name.is_empty() {
         return refused("Username must not be empty");
     }
@@ -99,15 +87,7 @@ fn credential(upsertion: &ScramCredentialUpsertion) -> Result<(i8, MetadataRecor
     if upsertion.iterations > *ITERATIONS.end() {
         return refused("Too many iterations");
     }
-    let salted = hmac::Key::new(mac, &upsertion.salted_password);
-    let stored_key = digest::digest(hash, hmac::sign(&salted, b"Client Key").as_ref());
-    let record = UserScramCredentialRecord {
-        name: upsertion.name.to_string(),
-        mechanism: upsertion.mechanism,
-        salt: upsertion.salt.clone(),
-        stored_key: Bytes::copy_from_slice(stored_key.as_ref()),
-        server_key: Bytes::copy_from_slice(hmac::sign(&salted, b"Server Key").as_ref()),
-        iterations: upsertion.iterations,
-    };
+    let record =
+        hash.credential(&upsertion.name, &upsertion.salted_password, &upsertion.salt, upsertion.iterations);
     Ok((upsertion.mechanism, record.into()))
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use kr_kafka::configs::{broker_key, list};
 use kr_kafka::jaas::{self, JaasEntry};
-use kr_kafka::scram::Hash;
+use kr_kafka::sasl::Mechanism;
 
 use super::principal_rules::PrincipalRules;
 
@@ -122,27 +122,6 @@ impl TlsSettings {
     }
 }
 
-/// SASL mechanism.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mechanism {
-    Plain,
-    Scram(Hash),
-    OauthBearer,
-}
-
-impl Mechanism {
-    const ALL: [Self; 4] =
-        [Self::Plain, Self::Scram(Hash::Sha256), Self::Scram(Hash::Sha512), Self::OauthBearer];
-
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Plain => "PLAIN",
-            Self::Scram(hash) => hash.mechanism(),
-            Self::OauthBearer => "OAUTHBEARER",
-        }
-    }
-}
-
 /// Mechanism that a listener offers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EnabledMechanism {
@@ -177,8 +156,7 @@ impl SaslSettings {
         let is_set = properties.prefixed(ENABLED).is_some() || properties.all.contains_key(ENABLED);
         for name in list(properties.get(ENABLED).filter(|_| is_set).unwrap_or_default()) {
             let unsupported = || ListenerError::of(ENABLED, format!("{name} is not supported; use {CHOICE}"));
-            let known = Mechanism::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name));
-            let mechanism = known.ok_or_else(unsupported)?;
+            let mechanism = Mechanism::named(name).ok_or_else(unsupported)?;
             let own = properties.of_mechanism(mechanism);
             if let Some(class) = own.get(HANDLER).filter(|class| !class.starts_with("org.apache.kafka.")) {
                 return Err(ListenerError::of(

@@ -78,7 +78,7 @@ pub use topics::{CreatedTopic, NewPartitions, NewTopic, TopicResult};
 pub use transactions::{
     ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing, is_open_transaction,
 };
-pub use users::{CredentialChange, ScramCredential, ScramMechanism, UserResults};
+pub use users::{CredentialChange, ScramCredential, UserResults};
 pub(crate) use visibility::Visibility;
 pub use visibility::{Hidden, Listing};
 

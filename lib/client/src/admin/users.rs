@@ -10,38 +10,13 @@ use kafka_protocol::messages::alter_user_scram_credentials_request::{
 };
 use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
 use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
-use kr_kafka::scram::Hash;
-use kr_kafka::wire_enum;
+use kr_kafka::scram::ScramMechanism;
 use kr_wire::error_code::ErrorCode;
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
-
-wire_enum! {
-    /// Hash function of a credential (`ScramMechanism`).
-    ScramMechanism {
-        /// SCRAM-SHA-256.
-        Sha256 = 1 "SCRAM-SHA-256";
-        /// SCRAM-SHA-512.
-        Sha512 = 2 "SCRAM-SHA-512";
-        _ = "UNKNOWN";
-    }
-}
-
-impl ScramMechanism {
-    /// Salts a password according to RFC 5802: PBKDF2 with HMAC and the hash function of the mechanism. Returns `None`
-    /// for an unknown mechanism.
-    pub fn salted(self, password: &str, salt: &[u8], iterations: NonZeroU32) -> Option<Vec<u8>> {
-        let hash = match self {
-            Self::Sha256 => Hash::Sha256,
-            Self::Sha512 => Hash::Sha512,
-            Self::Other(_) => return None,
-        };
-        Some(hash.salted_password(password, salt, iterations))
-    }
-}
 
 /// Credential as reported by brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,8 +12,8 @@ mod scope;
 pub mod write;
 
 pub use model::{
-    GroupOffset, KIND, Manifest, Mechanism, Object, OffsetPosition, RecordFile, Section, Topic, User,
-    is_reserved_topic, password_variable,
+    GroupOffset, KIND, Manifest, Object, OffsetPosition, RecordFile, Section, Topic, User, is_reserved_topic,
+    password_variable,
 };
 pub use origin::{FileError, Origin, Source};
 pub use read::{Loaded, files_in, parse_assignment, read};

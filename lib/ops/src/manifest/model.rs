@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use kr_kafka::acl::{Acl, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_kafka::scram::ScramMechanism;
 use kr_text::named_enum;
 
 use crate::manifest::scope::Scope;
@@ -68,7 +69,7 @@ pub fn is_reserved_topic(name: &str) -> bool {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct User {
     /// Mechanisms, each with its number of iterations if that is managed.
-    pub credentials: BTreeMap<Mechanism, Option<i32>>,
+    pub credentials: BTreeMap<ScramMechanism, Option<i32>>,
     /// Reference to the password, such as `env:NAME`.
     pub password: Option<String>,
 }
@@ -78,27 +79,6 @@ pub struct User {
 pub fn password_variable(user: &str) -> String {
     let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_uppercase() } else { '_' };
     format!("KR_PASSWORD_{}", user.chars().map(plain).collect::<String>())
-}
-
-named_enum! {
-    /// SCRAM mechanism.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum Mechanism {
-        /// SCRAM with SHA-256.
-        Sha256 = "SCRAM-SHA-256",
-        /// SCRAM with SHA-512.
-        Sha512 = "SCRAM-SHA-512",
-    }
-
-    /// Returns the name in Kafka.
-    pub fn name;
-}
-
-impl Mechanism {
-    /// Finds a mechanism by its name, ignoring case.
-    pub fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|mechanism| mechanism.name().eq_ignore_ascii_case(name.trim()))
-    }
 }
 
 /// File with records for a topic.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use kr_client::options::jaas;
 use kr_kafka::properties::{has_placeholder, keys, login_key};
+use kr_kafka::sasl::Mechanism;
 
 use super::node::{Layer, Node, USER};
 
@@ -12,8 +13,6 @@ const JAAS: &str = "sasl.jaas.config";
 const ENABLED: &str = "sasl.enabled.mechanisms";
 const INTER_BROKER: &str = "sasl.mechanism.inter.broker.protocol";
 const CONTROLLER: &str = "sasl.mechanism.controller.protocol";
-/// Mechanisms that need no other service.
-const LOCAL: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
@@ -47,7 +46,7 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
         for key in layer.keys(|key| replaced.contains(key)) {
             let login = match mechanism_of(&key).as_deref() {
                 Some("PLAIN") => plain_login(password),
-                Some(mechanism) if LOCAL.contains(&mechanism) => {
+                Some(mechanism) if is_local(mechanism) => {
                     has_scram = true;
                     format!("{SCRAM_MODULE} required username=\"{USER}\" password=\"{password}\";")
                 }
@@ -138,11 +137,11 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
         for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
             let given =
                 layer.get(&key).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty());
-            if given.clone().all(|name| LOCAL.contains(&name)) {
+            if given.clone().all(|name| is_local(name)) {
                 continue;
             }
             let local: BTreeSet<&str> =
-                given.map(|name| if LOCAL.contains(&name) { name } else { "PLAIN" }).collect();
+                given.map(|name| if is_local(name) { name } else { "PLAIN" }).collect();
             let local = Vec::from_iter(local).join(",");
             layer.set(&key, &local, "PLAIN replaces the mechanisms that need another service");
         }
@@ -154,4 +153,9 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
         .filter(|(key, _)| is_replaced(key))
         .filter_map(|(_, name)| Some(login_key(name?, "PLAIN")))
         .collect()
+}
+
+/// Returns true if a mechanism needs no other service.
+fn is_local(name: &str) -> bool {
+    Mechanism::named(name).is_some_and(|known| known.name() == name && known != Mechanism::OauthBearer)
 }

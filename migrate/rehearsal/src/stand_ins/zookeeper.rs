@@ -2,15 +2,13 @@
 //!
 //! The addresses in ACLs and connection quotas stay. They select clients, and no node connects to them.
 
-use std::num::NonZeroU32;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_kafka::configs::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
 use kr_kafka::listener::split_name;
+use kr_kafka::scram::Hash;
 use kr_migrate::model::Model;
 use kr_migrate::tree::{Acl, Stat, Tree};
-use ring::{digest, hmac, pbkdf2};
 use serde_json::{Value, json};
 
 use super::node::{Replacements, USER};
@@ -41,7 +39,6 @@ const KAFKA_NODES: [&str; 17] = [
 ];
 /// Node with the ACLs that authorize the requests between nodes.
 const CLUSTER_ACLS: &str = "/kafka-acl/Cluster/kafka-cluster";
-const SCRAM_ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("it is not zero");
 
 /// Returns a copy of the tree without the addresses of brokers and without the nodes of other programs.
 pub(super) fn copy(
@@ -143,22 +140,15 @@ pub(super) fn add_scram_user(
     replacements: &mut Replacements,
 ) -> Result<(), Error> {
     let salt: [u8; 16] = rand::random();
-    let credential = |derivation: pbkdf2::Algorithm, algorithm: hmac::Algorithm| {
-        let mut salted = vec![0; algorithm.digest_algorithm().output_len()];
-        pbkdf2::derive(derivation, SCRAM_ITERATIONS, &salt, password.as_bytes(), &mut salted);
-        let key = hmac::Key::new(algorithm, &salted);
-        let stored = digest::digest(algorithm.digest_algorithm(), hmac::sign(&key, b"Client Key").as_ref());
-        let (salt, stored, server) = (
-            STANDARD.encode(salt),
-            STANDARD.encode(stored),
-            STANDARD.encode(hmac::sign(&key, b"Server Key")),
-        );
-        format!("salt={salt},stored_key={stored},server_key={server},iterations={SCRAM_ITERATIONS}")
-    };
-    let config = json!({
-        "SCRAM-SHA-256": credential(pbkdf2::PBKDF2_HMAC_SHA256, hmac::HMAC_SHA256),
-        "SCRAM-SHA-512": credential(pbkdf2::PBKDF2_HMAC_SHA512, hmac::HMAC_SHA512),
-    });
+    let mut config = json!({});
+    for hash in Hash::ALL {
+        let credential = hash.credential_for(USER, password, &salt);
+        let [salt, stored, server] = [credential.salt, credential.stored_key, credential.server_key]
+            .map(|bytes| STANDARD.encode(bytes));
+        let iterations = credential.iterations;
+        config[hash.mechanism().name()] =
+            format!("salt={salt},stored_key={stored},server_key={server},iterations={iterations}").into();
+    }
     let path = format!("/config/users/{USER}");
     replacements.add(SOURCE, &path, "added: credentials of the generated SCRAM login");
     put(tree, &path, &json!({"version": 1, "config": config}).to_string())

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_kafka::sasl::Mechanism;
 use kr_metadata::image::Image;
 use kr_wire::api;
 use kr_wire::error_code::ErrorCode;
@@ -20,7 +21,6 @@ use super::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
 use super::stage::{Attempt, Session, Stage};
 use super::{oauth, plain, scram};
 use crate::config::listeners::ListenerConfig;
-use crate::config::login::Mechanism;
 use crate::env::Env;
 use crate::event::ConnId;
 use crate::network::principal::Principal;

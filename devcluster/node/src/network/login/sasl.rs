@@ -1,11 +1,12 @@
 //! Exchange of SASL messages, independent of how they are framed. Each mechanism is a function from a message of the
 //! client to a [`Step`] or a [`Rejection`].
 
+use kr_kafka::sasl::Mechanism;
 use kr_kafka::scram::Hash;
 use kr_log::Disk;
 use kr_metadata::image::Image;
 
-use crate::config::login::{Mechanism, SaslSettings};
+use crate::config::login::SaslSettings;
 use crate::network::principal::Principal;
 
 /// Inputs of a mechanism.

@@ -79,10 +79,12 @@ pub(super) fn challenge(hash: Hash, message: &str, inputs: &LoginInputs<'_>) -> 
 type Found = Result<(UserScramCredentialRecord, Identity), Rejection>;
 
 fn user_credential(hash: Hash, user: &str, inputs: &LoginInputs<'_>) -> Found {
-    let find = |hash: Hash| inputs.image.scram().get(&(hash as i8, user.to_owned()));
+    let find = |hash: Hash| inputs.image.scram().get(&(hash.mechanism().to_wire(), user.to_owned()));
     let Some(credential) = find(hash) else {
         return Err(Rejection::because(match Hash::ALL.into_iter().find(|other| find(*other).is_some()) {
-            Some(other) => format!("user {} has a password only for {}", quoted(user), other.mechanism()),
+            Some(other) => {
+                format!("user {} has a password only for {}", quoted(user), other.mechanism().name())
+            }
             None => format!("unknown user {}", quoted(user)),
         }));
     };

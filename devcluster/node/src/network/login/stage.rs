@@ -1,10 +1,11 @@
 //! State of the login of one connection.
 
 use kr_kafka::listener::SecurityProtocol;
+use kr_kafka::sasl::Mechanism;
 use kr_wire::time::Mono;
 
 use super::sasl::Exchange;
-use crate::config::login::{EnabledMechanism, Mechanism};
+use crate::config::login::EnabledMechanism;
 
 /// Number of ApiVersions requests before a login. Clients send another one if the previous one has failed.
 const MAX_VERSION_REQUESTS: u8 = 3;

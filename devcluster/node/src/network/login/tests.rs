@@ -4,6 +4,7 @@ use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use kr_kafka::sasl::Mechanism;
 use kr_kafka::scram::{Hash, MIN_ITERATIONS, token_hmac};
 use kr_log::Disk;
 use kr_log::testing::MemDisk;
@@ -19,7 +20,7 @@ use super::gate::advance;
 use super::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
 use super::scram_records;
 use crate::config::listeners::Listeners;
-use crate::config::login::{Mechanism, SaslSettings};
+use crate::config::login::SaslSettings;
 
 const PASSWORD: &str = "geheim";
 /// Current time in seconds.

@@ -15,6 +15,7 @@ use crate::options::security::SaslOptions;
 use crate::security_error::{PrepareError, SecurityError};
 use aws::MskIam;
 pub use exchange::{ClientMessage, Credentials};
+use kr_kafka::sasl;
 use kr_kafka::scram::Hash;
 use oauth::TokenSource;
 use scram::Scram;
@@ -42,25 +43,28 @@ impl Mechanism {
                 reason: "security.protocol requires SASL, and Java's default mechanism GSSAPI is not supported",
             });
         };
-        match named.to_ascii_uppercase().as_str() {
-            "PLAIN" => Ok(Self::Plain(credentials(options)?)),
-            "SCRAM-SHA-256" => Ok(Self::Scram(Hash::Sha256, credentials(options)?)),
-            "SCRAM-SHA-512" => Ok(Self::Scram(Hash::Sha512, credentials(options)?)),
-            "AWS_MSK_IAM" => Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, false)))),
-            "OAUTHBEARER" if options.aws.signs_tokens => {
+        match sasl::Mechanism::named(named) {
+            Some(sasl::Mechanism::Plain) => Ok(Self::Plain(credentials(options)?)),
+            Some(sasl::Mechanism::Scram(hash)) => Ok(Self::Scram(hash, credentials(options)?)),
+            None if named.eq_ignore_ascii_case("AWS_MSK_IAM") => {
+                Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, false))))
+            }
+            Some(sasl::Mechanism::OauthBearer) if options.aws.signs_tokens => {
                 Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, true))))
             }
-            "OAUTHBEARER" => Ok(Self::OauthBearer(Arc::new(TokenSource::of(&options.oauth)?))),
-            _ => Err(PrepareError::Mechanism { named: named.clone() }),
+            Some(sasl::Mechanism::OauthBearer) => {
+                Ok(Self::OauthBearer(Arc::new(TokenSource::of(&options.oauth)?)))
+            }
+            None => Err(PrepareError::Mechanism { named: named.clone() }),
         }
     }
 
     /// Returns the registered name.
     pub fn name(&self) -> &'static str {
         match self {
-            Self::Plain(_) => "PLAIN",
-            Self::Scram(hash, _) => hash.mechanism(),
-            Self::OauthBearer(_) => "OAUTHBEARER",
+            Self::Plain(_) => sasl::Mechanism::Plain.name(),
+            Self::Scram(hash, _) => hash.mechanism().name(),
+            Self::OauthBearer(_) => sasl::Mechanism::OauthBearer.name(),
             Self::MskIam(iam) => iam.name(),
         }
     }

@@ -106,7 +106,7 @@ impl Scram {
         auth_message: &str,
         server_final: &str,
     ) -> Result<ClientMessage, SecurityError> {
-        let mechanism = self.hash.mechanism();
+        let mechanism = self.hash.mechanism().name();
         if let Some(reason) = server_final.strip_prefix("e=") {
             return Err(SecurityError::Denied { mechanism, reason: reason.to_owned() });
         }
@@ -120,7 +120,7 @@ impl Scram {
     }
 
     fn broken(&self, reason: &str) -> SecurityError {
-        SecurityError::Broken { mechanism: self.hash.mechanism(), reason: reason.to_owned() }
+        SecurityError::Broken { mechanism: self.hash.mechanism().name(), reason: reason.to_owned() }
     }
 }
 

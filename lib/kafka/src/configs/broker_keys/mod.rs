@@ -9,6 +9,7 @@ mod security;
 mod storage;
 
 use super::key::{Key, Kind, Rule, Update};
+use crate::sasl::Mechanism;
 
 const fn key(
     name: &'static str,
@@ -92,7 +93,10 @@ pub fn broker_key(name: &str) -> Option<&'static Key> {
 
 /// Returns the key without the prefix for one listener: `listener.name.<listener>.[<mechanism>.]<key>`.
 pub fn listener_key(name: &str) -> Option<&str> {
-    const MECHANISMS: [&str; 5] = ["gssapi.", "oauthbearer.", "plain.", "scram-sha-256.", "scram-sha-512."];
     let (_, key) = name.strip_prefix("listener.name.")?.split_once('.')?;
-    Some(MECHANISMS.iter().find_map(|mechanism| key.strip_prefix(mechanism)).unwrap_or(key))
+    let is_mechanism = |part: &str| {
+        part == "gssapi"
+            || Mechanism::named(part).is_some_and(|known| known.name().to_ascii_lowercase() == part)
+    };
+    Some(key.split_once('.').filter(|(first, _)| is_mechanism(first)).map_or(key, |(_, rest)| rest))
 }

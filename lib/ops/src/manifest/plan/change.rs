@@ -4,15 +4,16 @@ use std::fmt;
 
 use kr_kafka::acl::{Acl, Permission};
 use kr_kafka::quota::QuotaEntity;
+use kr_kafka::scram::ScramMechanism;
 use kr_text::named_enum;
 
-use crate::manifest::model::{Mechanism, Object, Topic};
+use crate::manifest::model::{Object, Topic};
 
 /// Change of one value or object.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
     /// Creates a credential, or replaces one that has `before` iterations.
-    SetCredential { user: String, mechanism: Mechanism, before: Option<i32>, iterations: i32 },
+    SetCredential { user: String, mechanism: ScramMechanism, before: Option<i32>, iterations: i32 },
     /// Adds an ACL.
     AddAcl(Acl),
     /// Creates a topic with its configs.
@@ -30,7 +31,7 @@ pub enum Change {
     /// Removes an ACL.
     RemoveAcl(Acl),
     /// Deletes a credential.
-    DeleteCredential { user: String, mechanism: Mechanism, iterations: i32 },
+    DeleteCredential { user: String, mechanism: ScramMechanism, iterations: i32 },
 }
 
 /// Changes that are sent together, in the order in which they are sent: first what adds access, last what removes it.

@@ -5,13 +5,14 @@ use std::ops::RangeInclusive;
 
 use kr_kafka::acl::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{CLIENT_KEYS, IP_KEY, QuotaEntity, QuotaValues};
+use kr_kafka::scram::ScramMechanism;
 use kr_text::size::parse_bytes;
 use serde_json::Value;
 
 use super::field::{Field, Parsed};
 use super::loaded::Collector;
 use crate::manifest::config_value::in_kafkas_unit;
-use crate::manifest::model::{ENTITY_KEYS, Mechanism, RESOURCE_KEYS, Topic, User};
+use crate::manifest::model::{ENTITY_KEYS, RESOURCE_KEYS, Topic, User};
 
 /// Maximum length of a topic name.
 const TOPIC_NAME_MAX: usize = 249;
@@ -237,12 +238,12 @@ pub(super) fn quota_value(key: &str, field: &Field<'_>) -> Parsed<f64> {
 pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     entry.allow(&["name", "password", "mechanisms", "iterations"])?;
     let mechanism = |name: &str, at: &Field<'_>| {
-        Mechanism::named(name)
+        ScramMechanism::named(name)
             .ok_or_else(|| at.error(format!("`{name}` is neither SCRAM-SHA-256 nor SCRAM-SHA-512")))
     };
     let mechanisms =
         entry.optional("mechanisms", |list| list.one_or_more(|one| mechanism(one.text()?, one)))?;
-    let mechanisms = mechanisms.unwrap_or_else(|| vec![Mechanism::Sha512]);
+    let mechanisms = mechanisms.unwrap_or_else(|| vec![ScramMechanism::Sha512]);
     let mut credentials: BTreeMap<_, _> = mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect();
     match entry.get("iterations") {
         Some(each) if each.value.is_object() => {

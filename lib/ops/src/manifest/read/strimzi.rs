@@ -4,11 +4,12 @@
 
 use kr_kafka::acl::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_kafka::scram::ScramMechanism;
 
 use super::field::{Field, Parsed};
 use super::loaded::Collector;
 use super::sections::{configs, partition_count, pattern_type, quota_value, replica_count, topic_name};
-use crate::manifest::model::{Mechanism, Topic, User};
+use crate::manifest::model::{Topic, User};
 
 /// Names of quotas in Strimzi and in Kafka.
 const QUOTAS: [(&str, &str); 4] = [
@@ -66,7 +67,7 @@ fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
         let kind = authentication.require("type")?;
         match kind.text()? {
             "scram-sha-512" => {
-                let user = User { credentials: [(Mechanism::Sha512, None)].into(), password: None };
+                let user = User { credentials: [(ScramMechanism::Sha512, None)].into(), password: None };
                 collector.add_user(name.clone(), user, resource)?;
             }
             "tls" | "tls-external" => name = format!("CN={name}"),

@@ -1,7 +1,9 @@
 //! Tests of the readers: each form of document, and the positions in errors.
 
+use kr_kafka::scram::ScramMechanism;
+
 use super::*;
-use crate::manifest::model::{Manifest, Mechanism, OffsetPosition};
+use crate::manifest::model::{Manifest, OffsetPosition};
 use crate::manifest::write::to_yaml;
 
 fn manifest(text: &str) -> Manifest {
@@ -97,7 +99,7 @@ fn values_may_have_units_and_be_lists() {
     let quotas: Vec<f64> =
         read.quotas.iter().flatten().flat_map(|(_, values)| values.values().copied()).collect();
     assert_eq!(quotas, [5.0, 1_048_576.0]);
-    assert_eq!(read.users.unwrap()["a"].credentials, [(Mechanism::Sha512, None)].into());
+    assert_eq!(read.users.unwrap()["a"].credentials, [(ScramMechanism::Sha512, None)].into());
     assert_eq!(read.records[0].path, Path::new("dir/a.txt"));
     assert_eq!(read.offsets[0].position, OffsetPosition::Latest);
 }
