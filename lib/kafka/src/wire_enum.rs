@@ -29,11 +29,16 @@ macro_rules! wire_enum {
             }
 
             /// Returns the number in the protocol.
-            pub fn to_wire(self) -> i8 {
+            pub const fn to_wire(self) -> i8 {
                 match self {
                     $(Self::$variant => $number,)*
                     Self::Other(number) => number,
                 }
+            }
+
+            /// Returns true unless this version does not know the number.
+            pub fn is_known(self) -> bool {
+                !matches!(self, Self::Other(_))
             }
 
             /// Returns the name in output.

@@ -3,7 +3,9 @@
 //! Type names are case-insensitive. Unknown types are skipped, and their ACLs are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
+use kr_kafka::acl::{AclOperation, FILTER_ANY, PatternType, Permission, ResourceType};
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::json::{Fields, Json, other};
@@ -12,35 +14,26 @@ use crate::java;
 use crate::tree::Tree;
 
 /// Stores by pattern type: Kafka's number and the path.
-const STORES: [(i8, &str); 2] = [(LITERAL, "/kafka-acl"), (PREFIXED, "/kafka-acl-extended/prefixed")];
-const LITERAL: i8 = 3;
-const PREFIXED: i8 = 4;
-
-/// Resource types by Kafka's number.
-const TYPES: [&str; 8] =
-    ["Unknown", "Any", "Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"];
-/// Operations by Kafka's number.
-const OPERATIONS: [&str; 15] = [
-    "Unknown",
-    "Any",
-    "All",
-    "Read",
-    "Write",
-    "Create",
-    "Delete",
-    "Alter",
-    "Describe",
-    "ClusterAction",
-    "DescribeConfigs",
-    "AlterConfigs",
-    "IdempotentWrite",
-    "CreateTokens",
-    "DescribeTokens",
+const STORES: [(i8, &str); 2] = [
+    (PatternType::Literal.to_wire(), "/kafka-acl"),
+    (PatternType::Prefixed.to_wire(), "/kafka-acl-extended/prefixed"),
 ];
-/// Permissions by Kafka's number.
-const PERMISSIONS: [&str; 4] = ["Unknown", "Any", "Deny", "Allow"];
-/// Code of ANY, which is allowed in filters but not in an ACL.
-const ANY: i8 = 1;
+
+/// Names in ZooKeeper of the resource types, the operations and the permissions, by Kafka's number.
+static TYPES: LazyLock<Vec<String>> =
+    LazyLock::new(|| names(|code| ResourceType::from_wire(code).name(), ResourceType::User.to_wire()));
+static OPERATIONS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    names(|code| AclOperation::from_wire(code).name(), AclOperation::DescribeTokens.to_wire())
+});
+static PERMISSIONS: LazyLock<Vec<String>> =
+    LazyLock::new(|| names(|code| Permission::from_wire(code).name(), Permission::Allow.to_wire()));
+
+/// Returns the names of all numbers up to the last one that Kafka 3.9 knows. `cluster-action` becomes `ClusterAction`.
+fn names(name: fn(i8) -> &'static str, last: i8) -> Vec<String> {
+    let capitalized = |word: &str| word[..1].to_ascii_uppercase() + &word[1..];
+    let all = ["unknown", "any"].into_iter().chain((FILTER_ANY + 1..=last).map(name));
+    all.map(|name| name.split('-').map(capitalized).collect()).collect()
+}
 
 /// One ACL of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,7 +101,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
                 let path = format!("{proper}/{name}");
                 let node = tree.get(&path).expect("it was listed");
                 let read = match number {
-                    ANY => Err("has the type Any".to_owned()),
+                    FILTER_ANY => Err("has the type Any".to_owned()),
                     _ => entries(node.data.as_deref()),
                 };
                 let entries = read.map_err(|why| NodeProblem { path: path.clone(), why });
@@ -135,11 +128,11 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
 /// Formats the resource and entry of an ACL with the names used in ZooKeeper: `Topic orders`, `User:a Allow Read from
 /// *`.
 pub(crate) fn describe(acl: &AccessControlEntryRecord) -> (String, String) {
-    let name = |table: &[&'static str], number: i8| {
+    let name = |table: &'static [String], number: i8| {
         let name = usize::try_from(number).ok().and_then(|number| table.get(number));
-        name.copied().unwrap_or("Unknown")
+        name.map_or("Unknown", String::as_str)
     };
-    let any = if acl.pattern_type == PREFIXED { "*" } else { "" };
+    let any = if acl.pattern_type == PatternType::Prefixed.to_wire() { "*" } else { "" };
     let resource = format!("{} {}{any}", name(&TYPES, acl.resource_type), acl.resource_name);
     let permission = name(&PERMISSIONS, acl.permission_type);
     let operation = name(&OPERATIONS, acl.operation);
@@ -167,7 +160,7 @@ fn entries(data: Option<&[u8]>) -> Result<AclEntries, String> {
             host: entry.text("host")?.to_owned(),
             operation: number(&OPERATIONS, entry.text("operation")?),
         };
-        if binding.operation == ANY || binding.permission == ANY {
+        if binding.operation == FILTER_ANY || binding.permission == FILTER_ANY {
             return Err("has an entry with the operation or permission Any".to_owned());
         }
         if seen.insert(binding.clone()) {
@@ -188,7 +181,22 @@ pub(super) fn principal(text: &str) -> Result<String, String> {
 }
 
 /// Returns the index of a name in a table, ignoring case; 0 if it is not found.
-fn number(table: &[&str], name: &str) -> i8 {
+fn number(table: &[String], name: &str) -> i8 {
     let found = table.iter().position(|known| *known == name || known.to_uppercase() == name.to_uppercase());
     i8::try_from(found.unwrap_or(0)).expect("tables are short")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_have_the_spelling_of_zookeeper_and_end_with_kafka_3_9() {
+        assert_eq!(TYPES.join(" "), "Unknown Any Topic Group Cluster TransactionalId DelegationToken User");
+        assert_eq!(*PERMISSIONS, ["Unknown", "Any", "Deny", "Allow"]);
+        assert_eq!(
+            ["clusteraction", "DescribeTokens", "TwoPhaseCommit"].map(|name| number(&OPERATIONS, name)),
+            [9, 14, 0]
+        );
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::acl::{AclOperation, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::create_acls_request::AclCreation;
 use kr_wire::messages::create_acls_response::AclCreationResult;
@@ -14,18 +15,6 @@ use super::outcome::text;
 use super::{Call, Controller, Outcome, Refusal};
 use crate::chance;
 
-/// Value that matches any resource type, pattern type, operation or permission. 0 is an unknown value.
-const ANY: i8 = 1;
-/// Pattern type that matches every pattern that covers the name.
-const MATCH: i8 = 2;
-const LITERAL: i8 = 3;
-const PREFIXED: i8 = 4;
-/// Resource types from TOPIC to USER.
-const RESOURCES: std::ops::RangeInclusive<i8> = 2..=7;
-/// Operations from ALL to TWO_PHASE_COMMIT.
-const OPERATIONS: std::ops::RangeInclusive<i8> = 2..=15;
-/// DENY and ALLOW.
-const PERMISSIONS: std::ops::RangeInclusive<i8> = 2..=3;
 /// Resource name of an ACL for all resources of a type.
 const WILDCARD: &str = "*";
 
@@ -51,7 +40,7 @@ pub struct AclFilter<'a> {
 impl AclFilter<'_> {
     /// Returns true if an ACL matches all parts of the filter.
     pub fn matches(&self, acl: &AccessControlEntryRecord) -> bool {
-        let number = |wanted: i8, own: i8| wanted == ANY || wanted == own;
+        let number = |wanted: i8, own: i8| wanted == FILTER_ANY || wanted == own;
         let word = |wanted: Option<&str>, own: &str| wanted.is_none_or(|wanted| wanted == own);
         number(self.resource_type, acl.resource_type)
             && number(self.operation, acl.operation)
@@ -64,10 +53,10 @@ impl AclFilter<'_> {
     fn matches_name(&self, acl: &AccessControlEntryRecord) -> bool {
         let (own, pattern) = (acl.resource_name.as_str(), acl.pattern_type);
         match (self.pattern_type, self.resource_name) {
-            (_, None) => self.pattern_type <= MATCH || self.pattern_type == pattern,
-            (ANY, Some(name)) => name == own,
-            (MATCH, Some(name)) => match pattern {
-                LITERAL => own == name || own == WILDCARD,
+            (_, None) => self.pattern_type <= FILTER_MATCH || self.pattern_type == pattern,
+            (FILTER_ANY, Some(name)) => name == own,
+            (FILTER_MATCH, Some(name)) => match PatternType::from_wire(pattern) {
+                PatternType::Literal => own == name || own == WILDCARD,
                 _ => name.starts_with(own),
             },
             (wanted, Some(name)) => wanted == pattern && name == own,
@@ -159,8 +148,11 @@ impl<'a> AclIndex<'a> {
 
     /// Returns the shortest list that contains all ACLs that a filter matches.
     fn candidates(&self, filter: &AclFilter<'_>) -> &[&'a AccessControlEntryRecord] {
-        let texts =
-            [filter.resource_name.filter(|_| filter.pattern_type != MATCH), filter.principal, filter.host];
+        let texts = [
+            filter.resource_name.filter(|_| filter.pattern_type != FILTER_MATCH),
+            filter.principal,
+            filter.host,
+        ];
         let lists = self
             .by_text
             .iter()
@@ -185,16 +177,16 @@ fn filter(filter: &DeleteAclsFilter) -> AclFilter<'_> {
 /// Returns the record of a new ACL, without its id.
 fn entry(creation: &AclCreation) -> Result<AccessControlEntryRecord, Refusal> {
     let invalid = |message: &str| Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
-    if !RESOURCES.contains(&creation.resource_type) {
+    if !ResourceType::from_wire(creation.resource_type).is_known() {
         return invalid("Invalid resource type");
     }
-    if ![LITERAL, PREFIXED].contains(&creation.resource_pattern_type) {
+    if !PatternType::from_wire(creation.resource_pattern_type).is_known() {
         return invalid("Invalid pattern type");
     }
-    if !OPERATIONS.contains(&creation.operation) {
+    if !AclOperation::from_wire(creation.operation).is_known() {
         return invalid("Invalid operation type");
     }
-    if !PERMISSIONS.contains(&creation.permission_type) {
+    if !Permission::from_wire(creation.permission_type).is_known() {
         return invalid("Invalid permission type");
     }
     if creation.resource_name.is_empty() {

@@ -5,7 +5,7 @@
 use kafka_protocol::messages::create_acls_request::AclCreation;
 use kafka_protocol::messages::delete_acls_request::DeleteAclsFilter;
 use kafka_protocol::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
-use kr_kafka::acl::{Acl, AclOperation, PatternType, Permission, ResourceType};
+use kr_kafka::acl::{Acl, AclOperation, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType};
 use kr_wire::message::StrBytes;
 
 use super::{
@@ -19,12 +19,6 @@ use crate::undo::AclEntry;
 
 /// Broker config that names the authorizer.
 const AUTHORIZER_CLASS: &str = "authorizer.class.name";
-
-/// Number for "any" in filters, the same for all four enumerations.
-const ANY: i8 = 1;
-
-/// `PatternType.MATCH`: all patterns that apply to a name.
-const MATCH: i8 = 2;
 
 /// Selection of patterns when searching for ACLs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -102,17 +96,17 @@ impl Client {
         let name = |name: &Option<String>| name.as_deref().map(wire_text);
         let build = |_| {
             DescribeAclsRequest::default()
-                .with_resource_type_filter(filter.resource_type.map_or(ANY, ResourceType::to_wire))
+                .with_resource_type_filter(filter.resource_type.map_or(FILTER_ANY, ResourceType::to_wire))
                 .with_resource_name_filter(name(&filter.resource_name))
                 .with_pattern_type_filter(match filter.pattern {
-                    PatternFilter::Any => ANY,
-                    PatternFilter::Applies => MATCH,
+                    PatternFilter::Any => FILTER_ANY,
+                    PatternFilter::Applies => FILTER_MATCH,
                     PatternFilter::Exactly(pattern) => pattern.to_wire(),
                 })
                 .with_principal_filter(name(&filter.principal))
                 .with_host_filter(name(&filter.host))
-                .with_operation(filter.operation.map_or(ANY, AclOperation::to_wire))
-                .with_permission_type(filter.permission.map_or(ANY, Permission::to_wire))
+                .with_operation(filter.operation.map_or(FILTER_ANY, AclOperation::to_wire))
+                .with_permission_type(filter.permission.map_or(FILTER_ANY, Permission::to_wire))
         };
         let answer = self.ask(Route::Any, what, build).await?;
         let mut acls = Vec::new();

@@ -80,6 +80,12 @@ wire_enum! {
     }
 }
 
+/// Number in a filter that matches any resource type, pattern type, operation or permission.
+pub const FILTER_ANY: i8 = 1;
+
+/// Pattern type in a filter that matches every pattern that covers the name.
+pub const FILTER_MATCH: i8 = 2;
+
 /// Resource name of the cluster in ACLs.
 pub const CLUSTER_NAME: &str = "kafka-cluster";
 
