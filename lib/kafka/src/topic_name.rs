@@ -35,14 +35,18 @@ pub enum InvalidName {
 /// # Errors
 /// The reason why the name is invalid.
 pub fn check(name: &str) -> Result<(), InvalidName> {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     match name {
         "" => Err(InvalidName::Empty),
         "." | ".." => Err(InvalidName::Dots(name.to_owned())),
         _ if name.len() > MAX_LENGTH => Err(InvalidName::TooLong(name.len())),
-        _ if !name.chars().all(legal) => Err(InvalidName::Characters(name.to_owned())),
+        _ if !name.chars().all(is_legal_char) => Err(InvalidName::Characters(name.to_owned())),
         _ => Ok(()),
     }
+}
+
+/// Returns true if a topic name may contain this character.
+pub fn is_legal_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
 }
 
 /// Returns true if only brokers create this topic and write to it.

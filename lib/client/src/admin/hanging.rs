@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::topic_name::TRANSACTION_STATE;
 use kr_wire::error_code::ErrorCode;
 
 use super::producers::ActiveProducer;
@@ -14,9 +15,6 @@ use crate::Client;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::topic_partition::TopicPartition;
-
-/// Topic whose leaders are the transaction coordinators.
-const STATE_TOPIC: &str = "__transaction_state";
 
 /// Open transaction in a partition.
 #[derive(Clone, Debug)]
@@ -162,20 +160,20 @@ impl Client {
             return TransactionVerdict::Unknown(hidden.to_string());
         }
         let wait = self.options().request_timeout;
-        let failed = match self.refresh(Topics::Named(&[STATE_TOPIC]), wait).await {
+        let failed = match self.refresh(Topics::Named(&[TRANSACTION_STATE]), wait).await {
             Ok(failed) => failed,
             Err(error) => return TransactionVerdict::Unknown(error.to_string()),
         };
         if failed.iter().any(|(_, code)| *code == ErrorCode::TOPIC_AUTHORIZATION_FAILED) {
             return TransactionVerdict::Unknown(format!(
-                "this user needs Describe on topic \"{STATE_TOPIC}\" to check that all coordinators are running"
+                "this user needs Describe on topic \"{TRANSACTION_STATE}\" to check that all coordinators are running"
             ));
         }
         let view = self.view();
-        let mut partitions = view.topic(STATE_TOPIC).into_iter().flat_map(|topic| &topic.partitions);
+        let mut partitions = view.topic(TRANSACTION_STATE).into_iter().flat_map(|topic| &topic.partitions);
         match partitions.find(|partition| partition.leader.is_none()) {
             Some(offline) => TransactionVerdict::Unknown(format!(
-                "its coordinator may be offline: {STATE_TOPIC}-{} has no leader",
+                "its coordinator may be offline: {TRANSACTION_STATE}-{} has no leader",
                 offline.id
             )),
             None => TransactionVerdict::Hanging(HangReason::NoCoordinator),

@@ -4,9 +4,7 @@
 
 use super::host::{Host, Network, address_in_acls};
 use super::types::{Acl, AclOperation, CLUSTER_NAME, PatternType, ResourceType};
-
-/// Maximum length of a topic name.
-const TOPIC_NAME_MAX: usize = 249;
+use crate::topic_name::{self, MAX_LENGTH};
 
 impl Acl {
     /// Returns the reason why the ACL never matches as intended, or `None` if it can.
@@ -28,10 +26,7 @@ impl Acl {
         let is_prefix_of = |whole: &str| self.pattern == PatternType::Prefixed && whole.starts_with(name);
         match self.resource_type {
             _ if self.has_wildcard_name() => true,
-            ResourceType::Topic => {
-                let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-                name.len() <= TOPIC_NAME_MAX && name.bytes().all(is_legal)
-            }
+            ResourceType::Topic => name.len() <= MAX_LENGTH && name.chars().all(topic_name::is_legal_char),
             ResourceType::Cluster => name == CLUSTER_NAME || is_prefix_of(CLUSTER_NAME),
             ResourceType::User => name.contains(':') || is_prefix_of("User:"),
             _ => true,
@@ -46,7 +41,7 @@ impl Acl {
         (!self.has_possible_name()).then(|| match self.resource_type {
             ResourceType::Cluster => format!("the name of the cluster is always {CLUSTER_NAME}"),
             ResourceType::User => format!("a user is named by its whole principal, User:{name}"),
-            _ => format!("a topic name has up to {TOPIC_NAME_MAX} letters, digits, '.', '_' and '-'"),
+            _ => format!("a topic name has up to {MAX_LENGTH} letters, digits, '.', '_' and '-'"),
         })
     }
 

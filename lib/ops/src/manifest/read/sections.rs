@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use kr_kafka::acl::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{CLIENT_KEYS, IP_KEY, QuotaEntity, QuotaValues};
 use kr_kafka::scram::ScramMechanism;
+use kr_kafka::topic_name::{self, MAX_LENGTH};
 use kr_text::size::parse_bytes;
 use serde_json::Value;
 
@@ -13,9 +14,6 @@ use super::field::{Field, Parsed};
 use super::loaded::Collector;
 use crate::manifest::config_value::in_kafkas_unit;
 use crate::manifest::model::{ENTITY_KEYS, RESOURCE_KEYS, Topic, User};
-
-/// Maximum length of a topic name.
-const TOPIC_NAME_MAX: usize = 249;
 
 /// Maximum number of ACLs that the lists of one entry may combine to.
 const ACLS_PER_ENTRY_MAX: usize = 100_000;
@@ -45,10 +43,9 @@ pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
 
 pub(super) fn topic_name(field: &Field<'_>) -> Parsed<String> {
     let name = field.name()?;
-    let is_legal = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    if name.len() > TOPIC_NAME_MAX || !name.chars().all(is_legal) || name == "." || name == ".." {
+    if topic_name::check(&name).is_err() {
         let error = field.error(format!("\"{name}\" is not a valid topic name"));
-        return Err(error.hint(format!("use up to {TOPIC_NAME_MAX} letters, digits, '.', '_' and '-'")));
+        return Err(error.hint(format!("use up to {MAX_LENGTH} letters, digits, '.', '_' and '-'")));
     }
     Ok(name)
 }
