@@ -16,6 +16,7 @@ pub mod delta;
 pub mod image;
 pub mod loader;
 pub mod placement;
+pub mod refusal;
 pub mod snapshot;
 
 pub use controller::{Call, Controller, ControllerConfig, Outcome};

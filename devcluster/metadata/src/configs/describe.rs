@@ -13,8 +13,8 @@ use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult
 
 use super::Scope;
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
-use crate::controller::Refusal;
 use crate::image::ResourceType;
+use crate::refusal::Refusal;
 
 /// Options of a DescribeConfigs request.
 #[derive(Clone, Copy, Debug, Default)]

@@ -12,8 +12,9 @@ use kr_wire::messages::{CreateAclsRequest, CreateAclsResponse, DeleteAclsRequest
 use kr_wire::metadata_records::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 
 use super::outcome::text;
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
 use crate::chance;
+use crate::refusal::Refusal;
 
 /// Resource name of an ACL for all resources of a type.
 const WILDCARD: &str = "*";

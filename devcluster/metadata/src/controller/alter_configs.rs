@@ -18,9 +18,10 @@ use kr_wire::messages::{
 use kr_wire::metadata_records::{ClearElrRecord, ConfigRecord, MetadataRecord};
 
 use super::outcome::collect;
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
 use crate::configs::{validate_client_metrics, validate_group, validate_topic};
 use crate::image::ResourceType;
+use crate::refusal::Refusal;
 
 const MIN_ISR: &str = "min.insync.replicas";
 

@@ -7,9 +7,10 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::metadata_records::{LeaderRecoveryState, PartitionRecord};
 
-use super::{Controller, Refusal};
+use super::Controller;
 use crate::image::Broker;
 use crate::placement::{Placer, UsableBroker};
+use crate::refusal::Refusal;
 
 fn invalid(message: String) -> Refusal {
     Refusal::new(ErrorCode::INVALID_REPLICA_ASSIGNMENT, message)

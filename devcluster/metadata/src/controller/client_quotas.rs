@@ -11,8 +11,9 @@ use kr_wire::messages::{AlterClientQuotasRequest, AlterClientQuotasResponse};
 use kr_wire::metadata_records::{ClientQuotaRecord, MetadataRecord, QuotaEntity};
 
 use super::outcome::collect;
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
 use crate::image::QuotaKey;
+use crate::refusal::Refusal;
 
 const IP: &str = "ip";
 const USER: &str = "user";

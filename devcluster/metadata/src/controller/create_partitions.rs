@@ -10,7 +10,8 @@ use kr_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse};
 use kr_wire::metadata_records::MetadataRecord;
 
 use super::outcome::collect;
-use super::{Call, Controller, MAX_RECORDS, Outcome, Refusal};
+use super::{Call, Controller, MAX_RECORDS, Outcome};
+use crate::refusal::Refusal;
 
 impl Controller {
     /// Adds partitions. Each topic can succeed or fail separately.

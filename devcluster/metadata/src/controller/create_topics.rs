@@ -15,11 +15,12 @@ use kr_wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 use kr_wire::metadata_records::{ConfigRecord, MetadataRecord, TopicRecord};
 
 use super::outcome::text;
-use super::{Call, Controller, MAX_RECORDS, MutationBudget, Outcome, Refusal};
+use super::{Call, Controller, MAX_RECORDS, MutationBudget, Outcome};
 use crate::chance;
 use crate::configs::validate_topic;
 use crate::image::ResourceType;
 use crate::placement::Placer;
+use crate::refusal::Refusal;
 
 /// Records and intermediate results of a request.
 struct PendingTopics {

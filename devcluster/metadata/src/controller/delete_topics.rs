@@ -10,7 +10,8 @@ use kr_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse, TopicName};
 use kr_wire::metadata_records::{MetadataRecord, RemoveTopicRecord};
 
 use super::outcome::text;
-use super::{Call, Controller, MAX_RECORDS, Outcome, Refusal};
+use super::{Call, Controller, MAX_RECORDS, Outcome};
+use crate::refusal::Refusal;
 
 /// Topic in a request, identified by name (all versions) or id (since version 6).
 type TopicReference = (Option<String>, TopicId);

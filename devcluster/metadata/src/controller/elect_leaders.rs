@@ -8,8 +8,9 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use super::election::{Election, Target};
 use super::outcome::{collect, text};
-use super::{Call, Controller, MAX_RECORDS, Outcome, Refusal};
+use super::{Call, Controller, MAX_RECORDS, Outcome};
 use crate::image::{Partition, Topic};
+use crate::refusal::Refusal;
 
 /// Maximum number of elections in one periodic run (Kafka: `MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;

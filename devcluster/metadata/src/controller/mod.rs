@@ -46,7 +46,7 @@ use liveness::Liveness;
 use recovery::Recoveries;
 
 pub use acls::AclFilter;
-pub use outcome::{Call, MAX_RECORDS, MutationBudget, Outcome, Refusal};
+pub use outcome::{Call, MAX_RECORDS, MutationBudget, Outcome};
 pub use settings::ControllerConfig;
 #[cfg(feature = "mutants")]
 pub use settings::Mutants;

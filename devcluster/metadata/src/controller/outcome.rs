@@ -1,12 +1,12 @@
 //! Context of a request to the controller, and its result.
 
-use std::fmt;
-
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::message::StrBytes;
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Now;
+
+use crate::refusal::Refusal;
 
 /// Context of a request.
 #[derive(Clone, Copy, Debug, Default)]
@@ -76,29 +76,11 @@ impl<R> Outcome<R> {
 /// Maximum number of records in a batch, and in the result of a client's request (Kafka: `MAX_RECORDS_PER_USER_OP`).
 pub const MAX_RECORDS: usize = 10_000;
 
-/// Reason why a request, or one item of it, was rejected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
-    /// Error code for the response.
-    pub code: ErrorCode,
-    /// Error message, for responses that have a field for it.
-    pub message: Option<String>,
-}
-
 impl Refusal {
-    pub(crate) fn new(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, message: Some(message.into()) }
-    }
-
     /// Refuses a request with more than [`MAX_RECORDS`] records.
     pub(super) fn too_many_records() -> Self {
         let message = format!("the request would write more than {MAX_RECORDS} records");
         Self::new(ErrorCode::POLICY_VIOLATION, message)
-    }
-
-    /// Returns the error message for a response.
-    pub fn text(&self) -> Option<StrBytes> {
-        self.message.clone().map(StrBytes::from)
     }
 }
 
@@ -116,23 +98,6 @@ pub(super) fn collect(
         Err(refusal) => (refusal.code.0, refusal.text()),
     }
 }
-
-impl From<ErrorCode> for Refusal {
-    fn from(code: ErrorCode) -> Self {
-        Self { code, message: None }
-    }
-}
-
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.message {
-            Some(message) => write!(f, "{}: {message}", self.code),
-            None => write!(f, "{}", self.code),
-        }
-    }
-}
-
-impl std::error::Error for Refusal {}
 
 /// Converts a string for a response.
 pub(crate) fn text(value: &str) -> StrBytes {

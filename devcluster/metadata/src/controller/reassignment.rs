@@ -20,8 +20,9 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use super::election::{Election, Target};
 use super::outcome::{collect, text};
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
 use crate::image::{Partition, Topic};
+use crate::refusal::Refusal;
 
 fn unknown(topic: &str, index: i32) -> Refusal {
     let message = format!("partition {topic}-{index} does not exist");

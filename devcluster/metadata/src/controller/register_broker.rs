@@ -16,7 +16,8 @@ use kr_wire::metadata_records::{
 };
 
 use super::leadership::BrokerEvent;
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
+use crate::refusal::Refusal;
 
 impl Controller {
     /// Registers a broker and returns its broker epoch.

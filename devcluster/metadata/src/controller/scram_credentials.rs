@@ -10,7 +10,8 @@ use kr_wire::messages::{AlterUserScramCredentialsRequest, AlterUserScramCredenti
 use kr_wire::metadata_records::{MetadataRecord, RemoveUserScramCredentialRecord};
 
 use super::outcome::{collect, text};
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
+use crate::refusal::Refusal;
 
 /// Numbers of iterations that Kafka accepts.
 const ITERATIONS: std::ops::RangeInclusive<i32> = 4_096..=16_384;

@@ -16,8 +16,9 @@ use kr_wire::messages::update_features_response::UpdatableFeatureResult;
 use kr_wire::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 use kr_wire::metadata_records::{ConfigRecord, FeatureLevelRecord, MetadataRecord};
 
-use super::{Call, Controller, Outcome, Refusal};
+use super::{Call, Controller, Outcome};
 use crate::image::ResourceType;
+use crate::refusal::Refusal;
 
 /// Kind of the metadata quorum, which determines `kraft.version`.
 #[derive(Clone, Debug, PartialEq, Eq)]
