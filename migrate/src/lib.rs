@@ -22,5 +22,6 @@ pub mod phase;
 pub mod runbook;
 pub mod secrets;
 pub mod source;
+pub mod timeline;
 pub mod tree;
 pub mod verify;

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, Settings, convert};
 use kr_migrate::model::Model;
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_migrate::source::zk_files::{Change, ZkFiles};
+use kr_migrate::timeline::Step;
 use kr_migrate::tree::Tree;
 use kr_wire::ids::Uuid;
 use kr_wire::metadata_records::{

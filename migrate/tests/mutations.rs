@@ -9,11 +9,12 @@ use std::path::{Path, PathBuf};
 use kr_client::options::Secret;
 use kr_kafka::finding::Severity;
 use kr_kafka::properties::Properties;
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::config::{self, ConfigOptions};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
+use kr_migrate::timeline::Step;
 use kr_migrate::tree::{Acl, Stat, Tree};
 use serde::Deserialize;
 

@@ -7,9 +7,11 @@ use std::fs;
 use std::path::Path;
 
 use kr_migrate::model::Model;
-use kr_migrate::phase::{Facts, LogFacts, Phase, Urgency, ZooKeeper, assess};
+use kr_migrate::phase::{Facts, Urgency, ZooKeeper, assess};
+use kr_migrate::source::log_facts::LogFacts;
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_migrate::source::zk_files::ZkFiles;
+use kr_migrate::timeline::Phase;
 
 /// Chroot of the cluster.
 const CHROOT: &str = "/kafka";

@@ -1,7 +1,8 @@
 //! Findings that explain why a step of a rehearsal failed.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Finding, Step, Verdict};
+use kr_migrate::checks::{Finding, Verdict};
+use kr_migrate::timeline::Step;
 
 /// Returns the findings behind a failure in `step`, also waived ones: those whose subject Kafka's `messages` mention, or
 /// else the blockers up to this step.

@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Finding, Step, Verdict};
+use kr_migrate::checks::{Finding, Verdict};
 use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Access, BrokerAccess, Cluster, plan, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::metadata_log::MetadataLog;
+use kr_migrate::timeline::Step;
 use kr_migrate::verify::{Difference, compare};
 use kr_text::count::counted;
 use kr_text::shell::quoted;

@@ -7,13 +7,14 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
 use super::properties::migrating_controllers;
-use super::{Check, Facts, Input, Rule, Step, some};
+use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::ENCODER_SECRET;
 use crate::convert::{is_mechanism, quota_problem, scram};
 use crate::java;
 use crate::model::DEFAULT_ENTITY;
 use crate::password::{decode, is_password};
 use crate::source::names::Lookup;
+use crate::timeline::Step;
 
 const NEEDS: &[Input] = &[Input::ZooKeeper];
 /// First level of `metadata.version` with delegation tokens (3.6-IV2).

@@ -6,9 +6,10 @@ use std::path::Path;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
-use super::{Check, Facts, Input, Rule, Step, releases, some};
-use crate::phase::LogFacts;
+use super::{Check, Facts, Input, Rule, releases, some};
 use crate::source::disks::{Disk, PartitionDir, Use, is_tmp_executable};
+use crate::source::log_facts::LogFacts;
+use crate::timeline::Step;
 
 /// From this release on a broker in migration mode removes an old metadata log by itself (KAFKA-16463).
 const CLEANS_UP: Release = Release::new(3, 7, 1);
@@ -117,13 +118,8 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// Returns true if a log directory is a controller's: it was formatted and has no partitions.
-pub(super) fn is_controller(disk: &Disk) -> bool {
-    disk.partitions.is_empty() && disk.meta.as_ref().is_some_and(|meta| meta.version == Some(1))
-}
-
 fn brokers<'a>(facts: &Facts<'a>) -> impl Iterator<Item = &'a Disk> {
-    facts.disks.iter().filter(|disk| !is_controller(disk))
+    facts.disks.iter().filter(|disk| !disk.is_controller())
 }
 
 fn cluster_id<'a>(facts: &Facts<'a>) -> Option<&'a String> {
@@ -132,7 +128,7 @@ fn cluster_id<'a>(facts: &Facts<'a>) -> Option<&'a String> {
 
 fn other_cluster(facts: &Facts<'_>) -> Vec<Symptom> {
     let Some(wanted) = cluster_id(facts) else { return Vec::new() };
-    let disks = facts.disks.iter().filter(|disk| is_controller(disk)).map(|disk| {
+    let disks = facts.disks.iter().filter(|disk| disk.is_controller()).map(|disk| {
         let id = disk.meta.as_ref().and_then(|meta| meta.cluster_id.as_ref());
         (disk.path.display().to_string(), id)
     });

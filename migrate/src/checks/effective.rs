@@ -8,7 +8,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
 use kr_kafka::secret_keys::is_secret;
 
-use super::{Check, Facts, Input, Rule, Step, registered, some};
+use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
     ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, main_synonym,
@@ -16,6 +16,7 @@ use crate::config::effective::{
 };
 use crate::model::DEFAULT_ENTITY;
 use crate::source::names::Lookup;
+use crate::timeline::Step;
 
 use Severity::{Blocker, Error, Warning};
 

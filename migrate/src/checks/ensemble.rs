@@ -2,8 +2,9 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::{Check, Facts, Input, Rule, Step};
+use super::{Check, Facts, Input, Rule};
 use crate::source::zk_servers::ZkServer;
+use crate::timeline::Step;
 
 /// Average latency in milliseconds above which a server counts as slow.
 const SLOW_MS: f64 = 50.0;

@@ -3,7 +3,7 @@
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
-use super::{Input, Waiver, disks};
+use super::{Input, Waiver};
 use crate::convert::Settings;
 use crate::model::Model;
 use crate::source::certificates::Certificate;
@@ -85,7 +85,7 @@ impl<'a> Facts<'a> {
             Input::ZooKeeperOrProperties => self.zookeeper.is_some() || !self.properties.is_empty(),
             Input::MetadataLogOrControllers => self.metadata_log.is_some() || has_controllers(),
             Input::PropertiesOrControllers => has_files() || has_controllers(),
-            Input::DisksOrControllers => self.disks.iter().any(disks::is_controller) || has_controllers(),
+            Input::DisksOrControllers => self.disks.iter().any(Disk::is_controller) || has_controllers(),
             Input::Disks => !self.disks.is_empty(),
             Input::DisksOrNodes => !self.disks.is_empty() || !self.nodes.is_empty(),
             Input::Mounts => self.mounts.is_some(),

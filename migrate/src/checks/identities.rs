@@ -8,7 +8,8 @@ use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
 use super::effective::configured_nodes;
 use super::properties::{migrating_controllers, resolved};
-use super::{Check, Facts, Input, Rule, Step, some};
+use super::{Check, Facts, Input, Rule, some};
+use crate::timeline::Step;
 
 /// Permissions to read and to write a node.
 const READ_WRITE: i32 = 3;

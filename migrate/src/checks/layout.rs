@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::{Check, Facts, Input, Rule, Step, is_copied};
+use super::{Check, Facts, Input, Rule, is_copied};
 use crate::convert::{MAX_STRING_BYTES, Outcome, Settings, convert, sync_problems};
 use crate::model::{Effect, UnknownNode};
+use crate::timeline::Step;
 
 pub(super) const CHECKS: &[Check] = &[
     Check {

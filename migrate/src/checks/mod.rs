@@ -13,6 +13,7 @@ mod facts;
 mod identities;
 mod input;
 mod layout;
+mod mark;
 mod operations;
 mod properties;
 mod quorum;
@@ -24,12 +25,15 @@ mod topic_configs;
 mod topics;
 mod verdict;
 mod versions;
+mod waiver;
 
-pub use check::{Answer, Check, Finding, Rule, Step, Waiver};
+pub use check::{Answer, Check, Finding, Rule};
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
+pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use verdict::{Skipped, Verdict, version_in_use};
+pub use waiver::Waiver;
 
 /// Groups of checks by their letter, in the order in which they are shown.
 pub const GROUPS: [(&str, &str); 8] = [

@@ -6,10 +6,11 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_wire::metadata_records::MetadataRecord;
 
-use super::{Check, Facts, Input, Rule, Step, some};
-use crate::phase::{LogFacts, Migration};
+use super::{Check, Facts, Input, Rule, some};
 use crate::secrets::Mask;
+use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::logs::FaultKind;
+use crate::timeline::Step;
 use crate::verify::{Difference, REPAIR, verify};
 
 /// ZooKeeper's default `jute.maxbuffer`, in bytes.

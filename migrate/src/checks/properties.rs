@@ -9,9 +9,10 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, keys};
 
 use super::effective::configured_nodes;
-use super::{Check, Facts, Input, Rule, Step, some};
+use super::{Check, Facts, Input, Rule, some};
 use crate::config::{ACL_AUTHORIZER, FLAG};
 use crate::source::kafka::KafkaNode;
+use crate::timeline::Step;
 
 const NEEDS: &[Input] = &[Input::Properties];
 /// Input of checks that need the file of at least one controller.

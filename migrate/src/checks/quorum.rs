@@ -3,9 +3,10 @@
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
-use super::{Check, Facts, Input, Rule, Step, time};
+use super::{Check, Facts, Input, Mark, Rule, time};
 use crate::model::{Controller, MIGRATION};
-use crate::phase::{LogFacts, Mark, Migration};
+use crate::source::log_facts::{LogFacts, Migration};
+use crate::timeline::Step;
 
 /// Number of pending notifications above which they count as no longer processed.
 const MANY_NOTIFICATIONS: usize = 1000;

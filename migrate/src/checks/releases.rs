@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
-use super::{Check, Facts, Input, Rule, Step, some};
+use super::{Check, Facts, Input, Rule, some};
 use crate::bugs;
 use crate::source::kafka::{KafkaNode, Mode};
+use crate::timeline::Step;
 
 /// The first release that can migrate.
 const FIRST: Release = Release::new(3, 4, 0);

@@ -2,7 +2,8 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::{Check, Facts, Input, Rule, Step, some};
+use super::{Check, Facts, Input, Rule, some};
+use crate::timeline::Step;
 
 /// Paths whose nodes hold credentials.
 const CREDENTIALS: [&str; 3] = ["/config/users/", "/config/brokers/", "/delegation_token/tokens/"];

@@ -8,8 +8,9 @@ use kr_kafka::release::Release;
 use kr_kafka::secret_keys::is_secret;
 
 use super::properties::resolved;
-use super::{Check, Facts, Input, Rule, Step, releases, some};
+use super::{Check, Facts, Input, Rule, releases, some};
 use crate::config::collision;
+use crate::timeline::Step;
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
 const DIRECTORIES: i16 = 17;

@@ -6,8 +6,9 @@
 use kr_kafka::configs;
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::{Check, Facts, Input, Rule, Step};
+use super::{Check, Facts, Input, Rule};
 use crate::java;
+use crate::timeline::Step;
 
 /// Smallest `segment.bytes` of Kafka 3.9: the overhead of one record.
 const MIN_SEGMENT_BYTES: i64 = 14;

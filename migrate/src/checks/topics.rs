@@ -7,9 +7,10 @@ use kr_kafka::topic_name;
 use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 
-use super::{Check, Facts, Input, Rule, Step, is_copied, registered, some};
+use super::{Check, Facts, Input, Rule, is_copied, registered, some};
 use crate::convert::MAX_STRING_BYTES;
 use crate::model::{Assignment, Model, Topic};
+use crate::timeline::Step;
 
 const NEEDS: &[Input] = &[Input::ZooKeeper];
 

@@ -7,8 +7,9 @@ use std::fmt;
 use kr_kafka::features::version_level;
 use kr_kafka::finding::Severity;
 
-use super::{Answer, Check, Facts, Finding, Input, Step, all};
-use crate::phase::LogFacts;
+use super::{Answer, Check, Facts, Finding, Input, all};
+use crate::source::log_facts::LogFacts;
+use crate::timeline::Step;
 
 /// A check that could not run.
 #[derive(Clone)]
@@ -50,7 +51,7 @@ impl Verdict {
             match check.rule.run(facts) {
                 Answer::Missing(missing) => verdict.skipped.push(Skipped { check, missing }),
                 Answer::Checked(symptoms) => verdict.findings.extend(symptoms.into_iter().map(|symptom| {
-                    let waiver = facts.waivers.iter().find(|waiver| waiver.accepts(check, &symptom));
+                    let waiver = facts.waivers.iter().find(|waiver| waiver.accepts(check.id, &symptom));
                     Finding { check, symptom, waived: waiver.map(|waiver| waiver.reason.clone()) }
                 })),
             }

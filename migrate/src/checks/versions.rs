@@ -6,9 +6,10 @@ use kr_kafka::features::{METADATA_VERSION, version_level, version_name};
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
-use super::{Check, Facts, Input, Rule, Step, some};
-use crate::phase::LogFacts;
+use super::{Check, Facts, Input, Rule, some};
 use crate::source::kafka::Mode;
+use crate::source::log_facts::LogFacts;
+use crate::timeline::Step;
 
 /// Level of 3.4-IV0, the first that can migrate.
 const FIRST: i16 = 8;

@@ -18,8 +18,8 @@ use serde::Serialize;
 use similar::TextDiff;
 
 use crate::model::Model;
-use crate::phase::Phase;
 use crate::secrets::Mask;
+use crate::timeline::Phase;
 
 mod addresses;
 mod broker;

@@ -273,7 +273,8 @@ fn unresolved_protocol_is_not_taken_for_plaintext() {
 
 #[test]
 fn files_of_all_phases_together_have_no_blocker() {
-    use crate::checks::{Facts, Step, Verdict};
+    use crate::checks::{Facts, Verdict};
+    use crate::timeline::Step;
 
     let files = made(&[broker(BROKER)]).expect("files");
     let nodes: Vec<Properties> = files.files.into_iter().map(|file| file.properties).collect();

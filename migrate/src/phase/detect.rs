@@ -6,13 +6,11 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::{DualWrite, Facts, Migration, Phase, ZooKeeper, list};
-use crate::checks::Step;
+use super::{DualWrite, Facts, ZooKeeper, list};
+use crate::checks::MAX_IDLE_MS;
 use crate::source::kafka::{KafkaNode, Mode};
-
-/// Time without a write after which dual write counts as stopped. It normally writes to ZooKeeper twice per second,
-/// even without changes.
-pub(crate) const MAX_IDLE_MS: i64 = 30_000;
+use crate::source::log_facts::{LogFacts, Migration};
+use crate::timeline::{Phase, Step};
 
 /// Current controller according to ZooKeeper.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,7 +42,7 @@ pub(super) fn phase(facts: &Facts) -> (Option<Phase>, Vec<String>) {
 
 fn decide(facts: &Facts) -> Result<Phase, &'static str> {
     let controller_kind = controller_kind(facts.zookeeper.as_ref());
-    let state = facts.log.as_ref().and_then(super::LogFacts::committed);
+    let state = facts.log.as_ref().and_then(LogFacts::committed);
     let is_copying = facts.log.as_ref().is_some_and(|log| log.is_copying);
     let is_synchronised = migration_offset(facts).is_none_or(|offset| offset > 0);
     match (controller_kind, state) {

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Assessment, Facts, Phase, list};
+use super::{Assessment, Facts, list};
 use crate::source::kafka::{KafkaNode, Mode};
+use crate::timeline::Phase;
 
 /// Dual write lag in offsets above which it is reported. A single broker restart writes hundreds of records.
 const BEHIND_MAX: i64 = 1000;

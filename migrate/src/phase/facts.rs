@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::LogFacts;
 use crate::checks::Verdict;
 use crate::java;
 use crate::model::{Controller, MigrationNode, Model, Read};
 use crate::source::kafka::KafkaNode;
+use crate::source::log_facts::LogFacts;
 use crate::tree::Tree;
 
 /// All observations. ZooKeeper is read before the log, so that a healthy log is never behind it.

@@ -6,13 +6,14 @@ use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::detect::{controllers, in_zookeeper_mode};
 use super::progress_checks::{
     ALARM, BROKER_DOWN, DUAL_WRITE_BEHIND, NO_QUORUM, OPEN_FINDINGS, SIDES_DIFFER, WRONG_PHASE,
 };
-use super::{Assessment, Facts, Phase, Urgency, list, wait};
-use crate::checks::{Input, Step};
+use super::{Assessment, Facts, Urgency, list, wait};
+use crate::checks::{Input, MAX_IDLE_MS};
 use crate::source::kafka::Mode;
+use crate::timeline::{Phase, Step};
 
 /// Phase that a step leads to. The copy and the hybrid phase follow by themselves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

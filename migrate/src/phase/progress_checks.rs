@@ -4,7 +4,7 @@
 
 use kr_kafka::finding::{Check, Severity};
 
-use crate::checks::Step;
+use crate::timeline::Step;
 
 /// A check of a running migration, which `status`, `watch` and the gates evaluate.
 pub type ProgressCheck = Check<ProgressRule>;

@@ -8,13 +8,15 @@ use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::detect::{controllers, in_zookeeper_mode};
 use super::progress_checks::{
     BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_QUORUM, NOT_REGISTERED, ProgressCheck,
 };
-use super::{Assessment, Facts, Mark, Migration, Phase, ZooKeeper, list};
-use crate::checks::{Finding, Step};
+use super::{Assessment, Facts, ZooKeeper, list};
+use crate::checks::{Finding, MAX_IDLE_MS, Mark};
 use crate::source::kafka::{KafkaNode, Mode};
+use crate::source::log_facts::Migration;
+use crate::timeline::{Phase, Step};
 
 /// Time without progress after which a migration counts as stuck. Kafka's driver retries at least once per minute.
 const STUCK_AFTER_MS: i64 = 90_000;

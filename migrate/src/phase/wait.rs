@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{Facts, Node, Phase, list};
+use super::{Facts, Node, list};
+use crate::timeline::Phase;
 
 /// Describes the missing condition of a phase; `None` if the next step may start. Controllers count only if they were
 /// given: no one should continue with half a quorum.

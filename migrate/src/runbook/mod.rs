@@ -11,10 +11,9 @@ use kr_text::shell::quoted;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::checks;
 use crate::config::{File, Files, Stage};
 use crate::model::Model;
-use crate::phase::Phase;
+use crate::timeline::{self, Phase};
 
 mod access;
 mod lost;
@@ -115,7 +114,7 @@ pub struct Cluster<'a> {
     /// Content of ZooKeeper, if given.
     pub model: Option<&'a Model>,
     /// Findings of checks, with the step that they block.
-    pub blockers: &'a [(checks::Step, String)],
+    pub blockers: &'a [(timeline::Step, String)],
     /// True if the directory was written by release 0.1, whose folders had other names.
     pub has_old_names: bool,
     /// Measured time of a broker's restart; `None` for an estimate.

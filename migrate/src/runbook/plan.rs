@@ -6,9 +6,8 @@ use super::{
     COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, WAIT_IN_SYNC, phase,
     remark, run,
 };
-use crate::checks;
 use crate::config::Stage;
-use crate::phase::Phase;
+use crate::timeline::{self, Phase};
 
 /// The runbook of a whole migration: a step for each phase that the operator starts.
 pub fn plan(cluster: &Cluster<'_>) -> Runbook {
@@ -43,12 +42,12 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
     ];
     for (before, blocker) in cluster.blockers {
         let step = match before {
-            checks::Step::Prepare => 0,
-            checks::Step::Controllers => 1,
-            checks::Step::Migrate => 2,
-            checks::Step::Kraft => 3,
-            checks::Step::Finalize => 4,
-            checks::Step::Later => 5,
+            timeline::Step::Prepare => 0,
+            timeline::Step::Controllers => 1,
+            timeline::Step::Migrate => 2,
+            timeline::Step::Kraft => 3,
+            timeline::Step::Finalize => 4,
+            timeline::Step::Later => 5,
         };
         steps[step].blockers.push(blocker.clone());
     }

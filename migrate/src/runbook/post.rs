@@ -13,11 +13,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::lost::image;
-use crate::checks::{Answer, Facts, Step, all};
+use crate::checks::{Answer, Facts, MAX_IDLE_MS, all};
 use crate::model::Model;
-use crate::phase::{LogFacts, MAX_IDLE_MS, Migration};
 use crate::source::kafka::Mode;
+use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::metadata_log::MetadataLog;
+use crate::timeline::Step;
 
 /// The last level of `metadata.version` of the releases that migrate (3.9-IV0).
 const LAST_LEVEL: i16 = 21;

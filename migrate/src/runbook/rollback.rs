@@ -11,8 +11,9 @@ use kr_text::shell::quoted;
 use super::{Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, WAIT_IN_SYNC, phase, remark, run};
 use crate::config::{File, Stage};
 use crate::model::Model;
-use crate::phase::{LogFacts, Migration, Phase};
+use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::metadata_log::MetadataLog;
+use crate::timeline::Phase;
 
 /// There is no way back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -67,6 +67,11 @@ pub struct PartitionDir {
 }
 
 impl Disk {
+    /// Returns true if the directory is a controller's: it was formatted and has no partitions.
+    pub(crate) fn is_controller(&self) -> bool {
+        self.partitions.is_empty() && self.meta.as_ref().is_some_and(|meta| meta.version == Some(1))
+    }
+
     /// Reads a log directory.
     ///
     /// # Errors

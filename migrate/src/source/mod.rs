@@ -6,6 +6,7 @@ pub mod disks;
 pub mod dump;
 mod jute;
 pub mod kafka;
+pub mod log_facts;
 pub mod logs;
 pub mod metadata_log;
 pub mod names;

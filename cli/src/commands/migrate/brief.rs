@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Finding, Input, Step, Verdict};
+use kr_migrate::checks::{Finding, Input, Verdict};
 use kr_migrate::model::Model;
-use kr_migrate::phase::Phase as MigrationPhase;
 use kr_migrate::runbook::{self, Runbook};
+use kr_migrate::timeline::{Phase as MigrationPhase, Step};
 
 use super::evidence::one_log_at_a_time;
 use super::finding::SkippedChecks;

@@ -1,8 +1,9 @@
 //! `kr migrate check`: runs checks for problems that would affect a migration.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{self, Check, Step, Verdict};
+use kr_migrate::checks::{self, Check, Verdict};
 use kr_migrate::phase::PROGRESS_CHECKS;
+use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::inputs::InputArgs;

@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use kr_kafka::properties::Properties;
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
+use kr_migrate::timeline::Step;
 
 use super::properties::PropertiesArgs;
 use super::source::{SourceArgs, TargetArgs};

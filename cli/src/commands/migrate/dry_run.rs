@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use kr_migrate::checks::{self, Step, Verdict};
+use kr_migrate::checks::{self, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, convert};
 use kr_migrate::model::NodeProblem;
+use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::inputs::InputArgs;

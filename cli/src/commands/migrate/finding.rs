@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{self, Check, Input, Step, Verdict};
+use kr_migrate::checks::{self, Check, Input, Verdict};
 use kr_migrate::phase::{ProgressCheck, ProgressRule};
+use kr_migrate::timeline::Step;
 
 use crate::commands::prelude::*;
 use crate::severity::severity_cell;

@@ -7,7 +7,7 @@ use kr_client::admin::{
     FollowResult, LogBatch, MetadataCopy, MetadataFollower, MetadataLeader, MetadataLogRequest,
 };
 use kr_kafka::properties::Properties;
-use kr_migrate::phase::LogFacts;
+use kr_migrate::source::log_facts::LogFacts;
 use kr_migrate::source::metadata_log::{MetadataLog, MetadataLogError};
 use kr_text::settings_file::SettingsFile;
 use kr_wire::ids::{LeaderEpoch, Offset};

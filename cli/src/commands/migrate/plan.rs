@@ -1,9 +1,10 @@
 //! `kr migrate plan`: lists the steps of the migration of this cluster.
 
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
+use kr_migrate::timeline::Step;
 use kr_text::causes::with_causes;
 
 use super::access::AccessArgs;

@@ -5,10 +5,9 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use kr_migrate::convert::Settings;
-use kr_migrate::phase::PhaseNodes;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zk_files::{Followed, Members, ZkFiles};
-use kr_migrate::source::zookeeper::ZooKeeper;
+use kr_migrate::source::zookeeper::{PhaseNodes, ZooKeeper};
 use kr_migrate::tree::Tree;
 
 use super::zookeeper::{self, ZooKeeperArgs};

@@ -2,11 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use kr_migrate::checks::Step;
-use kr_migrate::phase::{
-    self, Assessment, DualWrite, Facts, Phase, Trouble, Urgency, assess, unmet_condition,
-};
+use kr_migrate::phase::{self, Assessment, DualWrite, Facts, Trouble, Urgency, assess, unmet_condition};
 use kr_migrate::source::kafka::Mode;
+use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 

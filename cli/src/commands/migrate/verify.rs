@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_migrate::model::Model;
-use kr_migrate::phase::{LogFacts, Migration};
 use kr_migrate::secrets::Mask;
+use kr_migrate::source::log_facts::{LogFacts, Migration};
 use kr_migrate::verify::{self, Comparison, Cut, VerifyError};
 
 use super::metadata::MetadataArgs;

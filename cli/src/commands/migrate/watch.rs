@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use kr_migrate::phase::{Assessment, Facts, MigrationEvent, Phase, assess, events};
+use kr_migrate::phase::{Assessment, Facts, MigrationEvent, assess, events};
+use kr_migrate::timeline::Phase;
 use kr_text::duration::parse_duration;
 use kr_text::local_time::show_rfc3339;
 

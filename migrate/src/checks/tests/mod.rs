@@ -24,6 +24,7 @@ use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
+use crate::timeline::Step;
 use crate::tree::{Acl, Tree};
 
 const NOW_MS: i64 = 5000;

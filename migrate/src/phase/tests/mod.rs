@@ -8,6 +8,7 @@ use super::*;
 use crate::checks::Verdict;
 use crate::model::{Controller, MigrationNode, NodeProblem};
 use crate::source::kafka::{KafkaNode, Mode};
+use crate::source::log_facts::{LogFacts, Migration, Registration};
 
 const NOW: i64 = 10_000_000;
 /// Level of 3.9-IV0.

@@ -16,13 +16,14 @@ use std::time::{Duration, Instant};
 use kr_client::Address;
 use kr_client::options::Secret;
 
-use crate::phase::PhaseNodes;
+pub use self::phase_nodes::PhaseNodes;
 use crate::source::jute::JuteError;
 use crate::tree::Tree;
 
 mod connect;
 mod digest_md5;
 mod packet;
+mod phase_nodes;
 mod session;
 mod walk;
 

@@ -7,8 +7,8 @@
 
 use std::collections::BTreeSet;
 
+use super::PhaseNodes;
 use super::packet::{self, NodeData, Packet};
-use crate::phase::PhaseNodes;
 use crate::source::jute::JuteError;
 use crate::tree::{Acl, Tree, TreeError};
 

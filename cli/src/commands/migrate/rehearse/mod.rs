@@ -7,9 +7,10 @@ mod report;
 
 use std::path::PathBuf;
 
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::config::{ConfigOptions, Voter, files};
 use kr_migrate::secrets::Mask;
+use kr_migrate::timeline::Step;
 
 use super::inputs::{InputArgs, Inputs};
 use crate::commands::prelude::*;

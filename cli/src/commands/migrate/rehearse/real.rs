@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use kr_migrate::checks::Step;
+use kr_migrate::timeline::Step;
 use kr_rehearsal::migration::{Options, Rehearsal};
 use kr_rehearsal::{Distribution, FIRST_PORT, Isolation, Original};
 

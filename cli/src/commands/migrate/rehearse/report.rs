@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kr_migrate::checks::{self, Verdict};
+use kr_migrate::checks::Verdict;
+use kr_migrate::timeline;
 use kr_rehearsal::Isolation;
 use kr_rehearsal::migration::{self, StepReport};
 
@@ -121,8 +122,8 @@ impl Rehearsal {
             protection: isolation.describe(),
             replacements: replacements.iter().cloned().map(row).collect(),
             causes: result.causes.into_iter().map(Finding::from).collect(),
-            blockers: verdict.blockers(checks::Step::Kraft).map(Finding::from).collect(),
-            skipped: SkippedChecks::of(verdict, checks::Step::Kraft),
+            blockers: verdict.blockers(timeline::Step::Kraft).map(Finding::from).collect(),
+            skipped: SkippedChecks::of(verdict, timeline::Step::Kraft),
         }
     }
 

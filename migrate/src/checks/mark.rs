@@ -3,9 +3,12 @@
 //! New controllers trust the node (`KRaftMigrationDriver`, BECOME_CONTROLLER): they skip the copy, and delete what they
 //! do not know from ZooKeeper (strimzi-kafka-operator#11262).
 
-use super::detect::MAX_IDLE_MS;
-use super::{LogFacts, Migration};
 use crate::model::{Controller, MigrationNode};
+use crate::source::log_facts::{LogFacts, Migration};
+
+/// Time without a write after which dual write counts as stopped. It normally writes to ZooKeeper twice per second,
+/// even without changes.
+pub(crate) const MAX_IDLE_MS: i64 = 30_000;
 
 /// Origin of `/migration`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -57,7 +57,7 @@ pub struct Registration {
 
 impl Registration {
     /// Returns true for a KRaft broker that has registered and still recovers its logs.
-    pub(super) fn is_starting(&self) -> bool {
+    pub(crate) fn is_starting(&self) -> bool {
         self.is_fenced && !self.has_served && !self.is_migrating && self.since_ms > 0
     }
 }
@@ -86,7 +86,7 @@ pub struct LogFacts {
     /// Epoch of the last batch.
     pub epoch: i32,
     /// State before the running copy began.
-    pub(super) before_copy: Option<Migration>,
+    pub(crate) before_copy: Option<Migration>,
 }
 
 impl LogFacts {
@@ -111,7 +111,7 @@ impl LogFacts {
     }
 
     /// Applies records with their append time in milliseconds since 1970.
-    pub(super) fn take(&mut self, at_ms: i64, records: &[MetadataRecord]) {
+    pub(crate) fn take(&mut self, at_ms: i64, records: &[MetadataRecord]) {
         for record in records {
             match record {
                 MetadataRecord::ZkMigrationState(state) => {
