@@ -18,6 +18,8 @@ mod nodes;
 mod partial_rights;
 #[path = "dev/recovery.rs"]
 mod recovery;
+#[path = "dev/regex.rs"]
+mod regex;
 #[path = "dev/rehearse.rs"]
 mod rehearse;
 #[path = "dev/run.rs"]

@@ -45,6 +45,11 @@ fn filters_are_combined() {
         (request().with_producer_id_filters(vec![1.into()]), &none),
         (request().with_transactional_id_pattern(Some("pay.*".into())), &found),
         (request().with_transactional_id_pattern(Some("pay".into())), &none),
+        (request().with_transactional_id_pattern(Some(r"\Qpay\E.*".into())), &found),
+        (
+            request().with_transactional_id_pattern(Some("(?x)pay .*".into())),
+            &Err(ErrorCode::INVALID_REGULAR_EXPRESSION),
+        ),
         (
             request().with_transactional_id_pattern(Some("(".into())),
             &Err(ErrorCode::INVALID_REGULAR_EXPRESSION),
