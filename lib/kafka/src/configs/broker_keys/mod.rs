@@ -5,41 +5,13 @@
 
 mod coordination;
 mod process;
+mod row;
 mod security;
 mod storage;
 
+use self::row::{key, ruled};
 use super::key::{Key, Kind, Rule, Update};
 use crate::sasl::Mechanism;
-
-const fn key(
-    name: &'static str,
-    kind: Kind,
-    default: Option<&'static str>,
-    update: Update,
-    doc: &'static str,
-) -> Key {
-    Key { name, kind, default, update, synonyms: &[], rule: Rule::Any, has_effect: true, doc }
-}
-
-/// Returns a key that is accepted and described but has no effect.
-const fn inert(
-    name: &'static str,
-    kind: Kind,
-    default: Option<&'static str>,
-    update: Update,
-    doc: &'static str,
-) -> Key {
-    Key { has_effect: false, ..key(name, kind, default, update, doc) }
-}
-
-const fn ruled(key: Key, rule: Rule) -> Key {
-    Key { rule, ..key }
-}
-
-/// Returns a key that gets its value from other keys if it is not set.
-const fn with_synonyms(key: Key, synonyms: &'static [&'static str]) -> Key {
-    Key { synonyms, ..key }
-}
 
 static PARTS: [&[Key]; 4] = [storage::KEYS, coordination::KEYS, security::KEYS, process::KEYS];
 

@@ -2,7 +2,7 @@
 //!
 //! Names, types and defaults are those of a Kafka 4.4 broker.
 
-use super::{inert, key, ruled, with_synonyms};
+use super::row::{inert, key, ruled, with_synonyms};
 use crate::configs::key::{Key, Kind, Rule, Update};
 
 /// Table of keys, sorted by name. Each row is on one line, regardless of its length.
