@@ -9,7 +9,7 @@ use kr_kafka::acl::{AclOperation, FILTER_ANY, PatternType, Permission, ResourceT
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::json::{Fields, Json, other};
-use super::{NodeProblem, Read};
+use super::read::{NodeProblem, Read};
 use crate::java;
 use crate::tree::Tree;
 

@@ -6,7 +6,7 @@ use kr_kafka::listener::SecurityProtocol;
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, other};
-use super::{Read, optional};
+use super::read::{Read, optional};
 use crate::java;
 use crate::tree::{Node, Tree};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::json::{Json, other};
-use super::{Read, children};
+use super::read::{Read, children};
 use crate::tree::Tree;
 
 /// Name of the node with the defaults for all entities of a type.

@@ -7,12 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::NodeId;
 
-use crate::tree::{Node, Tree};
+use crate::tree::Tree;
 
 mod acls;
 mod cluster;
 mod configs;
 mod json;
+mod read;
 mod shapes;
 mod startup;
 mod tokens;
@@ -23,22 +24,10 @@ pub use acls::{AclBinding, AclEntries, AclNode, LostAcls};
 pub(crate) use cluster::MIGRATION;
 pub use cluster::{BrokerNode, Controller, MigrationNode, ProducerIdBlock, Registrations};
 pub use configs::{Config, Configs, DEFAULT_ENTITY};
+pub use read::{NodeProblem, Read};
 pub use shapes::{Effect, UnknownNode};
 pub use tokens::Token;
 pub use topics::{Assignment, PartitionState, Topic};
-
-/// Problem of a ZooKeeper node that Kafka cannot read or migrate.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{path} {why}")]
-pub struct NodeProblem {
-    /// Path of the node.
-    pub path: String,
-    /// Problem of the node, as a predicate: `has no "leader"`.
-    pub why: String,
-}
-
-/// Parsed node, or the reason why parsing failed.
-pub type Read<T> = Result<T, NodeProblem>;
 
 /// All metadata of a cluster that a migration reads.
 #[derive(Clone, Debug, Default)]
@@ -128,24 +117,4 @@ impl Model {
     pub fn replicas(&self) -> impl Iterator<Item = NodeId> {
         self.assignments().flat_map(|assignment| assignment.replicas.iter().copied())
     }
-}
-
-/// Parses a node with the given function, if the node exists.
-fn optional<T>(tree: &Tree, path: &str, read: impl FnOnce(&Node) -> Result<T, String>) -> Option<Read<T>> {
-    let node = tree.get(path)?;
-    Some(read(node).map_err(|why| NodeProblem { path: path.to_owned(), why }))
-}
-
-/// Reads the children of a node by their names.
-fn children<T>(
-    tree: &Tree,
-    parent: &str,
-    read: impl Fn(&Node, &str) -> Result<T, String>,
-) -> BTreeMap<String, Read<T>> {
-    let child = |name: &str| {
-        let path = format!("{parent}/{name}");
-        let read = optional(tree, &path, |node| read(node, &path)).expect("it was listed");
-        (name.to_owned(), read)
-    };
-    tree.children(parent).map(child).collect()
 }

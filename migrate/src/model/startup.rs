@@ -4,7 +4,7 @@
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, other};
-use super::{NodeProblem, optional};
+use super::read::{NodeProblem, optional};
 use crate::tree::{Node, Tree};
 
 /// Status of `/feature` if its features are in effect.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::acls::principal;
 use super::json::{Fields, Json, other};
-use super::{Read, children};
+use super::read::{Read, children};
 use crate::java;
 use crate::tree::Tree;
 

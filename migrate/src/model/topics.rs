@@ -6,7 +6,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId, Uuid};
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, int, other};
-use super::{Read, children, optional};
+use super::read::{Read, children, optional};
 use crate::java;
 use crate::tree::{Node, Tree};
 
