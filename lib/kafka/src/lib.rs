@@ -1,5 +1,11 @@
 //! Facts and rules of Apache Kafka that several parts of the program need, so that they cannot disagree.
 //!
+//! - Versions: [`release`] and [`features`].
+//! - Settings: [`configs`], [`properties`], [`listener`] and [`secret_keys`].
+//! - Security: [`acl`], [`sasl`], [`scram`], [`jaas`] and [`quota`].
+//! - Names and patterns: [`topic_name`] and [`re2`].
+//! - Checks of a cluster: [`finding`].
+//!
 //! The crate is pure: it has no I/O, no clock and no source of randomness.
 
 pub mod acl;

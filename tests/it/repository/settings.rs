@@ -16,7 +16,7 @@ const INTRODUCTION: &str = "\
 
 All configuration keys of Apache Kafka 4.4 that `kr dev` supports. Keys without an effect are accepted, so that the
 configuration of a real cluster can be used unchanged. The test `repository` generates this page from the tables in
-`devcluster/metadata/src/configs`; `UPDATE=1` updates it.
+`lib/kafka/src/configs`; `UPDATE=1` updates it.
 ";
 
 #[test]

@@ -1,6 +1,6 @@
 //! Dynamic configs by resource and key.
 //!
-//! Defaults, static configs and the order of precedence are in `crate::configs`.
+//! Static configs and the order of precedence are in `crate::configs`, and defaults in `kr_kafka::configs`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
