@@ -89,6 +89,14 @@ fn fail_on_accepts_the_spellings_of_both_doctor_and_migrate() {
 }
 
 #[test]
+fn target_version_may_have_a_patch_version() {
+    let [short, long] =
+        ["3.8", "3.8.1"].map(|version| migrate("dry-run", "tokens", &["--target-mv", version]));
+    assert_ne!(long.code, 2, "{}", long.page());
+    assert_eq!(long.code, short.code, "{}", long.page());
+}
+
+#[test]
 fn checks_without_input_are_reported() {
     let ran = migrate("check", "tokens", &["--only", "V03"]);
     assert_eq!(ran.code, 0, "{}", ran.page());

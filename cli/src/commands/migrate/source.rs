@@ -1,9 +1,11 @@
 //! Options that select the source of the ZooKeeper metadata.
 
+use std::convert::Infallible;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use kr_kafka::release::Release;
 use kr_migrate::convert::Settings;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zk_files::{Followed, Members, ZkFiles};
@@ -45,7 +47,7 @@ pub struct SourceArgs {
 #[command(next_help_heading = HEADING)]
 pub struct TargetArgs {
     /// Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    #[arg(long = "metadata-version", value_name = "VERSION", default_value = DEFAULT_TARGET)]
+    #[arg(long = "metadata-version", value_name = "VERSION", default_value = DEFAULT_TARGET, value_parser = without_patch_version)]
     target: String,
     /// Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay
     /// encrypted
@@ -240,8 +242,14 @@ pub(super) fn not_specified() -> CliError {
     )
 }
 
+/// Shortens `3.9.2` to `3.9`, the spelling of `inter.broker.protocol.version` in the generated files.
+fn without_patch_version(text: &str) -> Result<String, Infallible> {
+    let line = |release: Release| format!("{}.{}", release.major, release.minor);
+    Ok(text.parse().map_or_else(|_| text.to_owned(), line))
+}
+
 impl TargetArgs {
-    /// Returns the release or metadata.version as typed.
+    /// Returns the release or metadata.version.
     pub fn name(&self) -> &str {
         &self.target
     }
