@@ -3,14 +3,13 @@
 //! The user has confirmed the change in the terminal UI before. Yes/no questions are therefore answered with yes, and
 //! questions for a name with the typed text. If another name is required, it is returned to the terminal UI.
 
+use std::ffi::OsString;
 use std::io::{self, Cursor};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use clap::FromArgMatches;
 use kr_client::Options;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
-use kr_monitor::lab::Fault;
-use kr_monitor::lab::Node;
+use kr_monitor::lab::{Fault, Node};
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::change::{Command, CommandInput, CommandResult};
@@ -18,16 +17,16 @@ use kr_wire::ids::NodeId;
 
 use crate::args::GlobalArgs;
 use crate::ask::AnswerSource;
-use crate::commands::Cli;
 use crate::config::Config;
 use crate::context::Context;
+use crate::context::program::Program;
 use crate::environment::Environment;
 use crate::io::{CapturedOutput, Io, Screen};
-use crate::output::ViewOptions;
-use crate::{carry_out, tree};
 
 /// Runs commands against the cluster of the terminal UI.
 pub struct CommandRunner {
+    /// Program that runs the commands.
+    pub program: Program,
     /// Global options with which the terminal UI was started.
     pub global: GlobalArgs,
     /// Configuration of the commands; read-only if the screen is.
@@ -93,25 +92,16 @@ impl CommandRunner {
         CommandResult { code, output: stdout.text(), said: stderr.text(), wanted }
     }
 
-    fn carry_out(&self, words: &[String], mut io: Io) -> u8 {
+    fn carry_out(&self, words: &[String], io: Io) -> u8 {
         // The time zone is set per thread, and this is not the thread of the terminal UI.
         let _zone = zone::choose(self.global.utc);
-        let words = ["kr".to_owned()].into_iter().chain(words.iter().cloned());
-        let parsed = tree::command()
-            .try_get_matches_from(words)
-            .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
-        let (cli, matches) = match parsed {
-            Ok(parsed) => parsed,
-            Err(error) => {
-                io.print_stderr(&error.render().to_string());
-                return 2;
-            }
-        };
+        let words =
+            std::iter::once("kr").chain(words.iter().map(String::as_str)).map(OsString::from).collect();
         let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
-        let mut context = Context::new(global, self.config.clone(), self.environment.clone(), io);
+        let mut context =
+            Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
         context.known_options = Some(self.client.clone());
-        context.view = ViewOptions::of(&matches);
-        carry_out(cli.command, &matches, context).0
+        (self.program.run_line)(words, context).0
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod events;
 pub(crate) mod open_change;
+pub mod program;
 mod quota_warning;
 
 use std::collections::BTreeSet;
@@ -20,6 +21,7 @@ use kr_registry::Registry;
 use kr_text::settings_file::SettingsFile;
 
 use self::open_change::JournalEntry;
+use self::program::Program;
 use crate::args::GlobalArgs;
 use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
@@ -36,6 +38,8 @@ use crate::progress::Progress;
 
 /// Environment of a command.
 pub struct Context {
+    /// Entry points of the program.
+    pub program: Program,
     /// Global options.
     pub global: GlobalArgs,
     /// Configuration from defaults, files, environment and options.
@@ -80,9 +84,16 @@ pub struct Context {
 
 impl Context {
     /// Creates the environment of a command.
-    pub fn new(global: GlobalArgs, config: Config, environment: Environment, mut io: Io) -> Self {
+    pub fn new(
+        program: Program,
+        global: GlobalArgs,
+        config: Config,
+        environment: Environment,
+        mut io: Io,
+    ) -> Self {
         Self {
             quota_warning: quota_warning::listener(&mut io),
+            program,
             global,
             config,
             environment,

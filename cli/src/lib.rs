@@ -6,51 +6,66 @@
 pub mod args;
 pub mod ask;
 pub mod change;
+pub mod cluster_files;
 mod cluster_identity;
 pub mod command_runner;
 pub mod commands;
 pub mod complete;
+pub mod completion_scripts;
 pub mod config;
 pub mod confirm;
 pub mod context;
+pub mod dev_clusters;
 pub mod environment;
 pub mod error;
 mod help;
 mod hint;
+pub mod input;
 pub mod io;
+pub mod journal;
 mod mistyped;
 pub mod output;
 mod output_schema;
-pub mod plan;
 pub mod progress;
+pub mod reassignment;
+pub mod record_options;
+pub mod resource_configs;
+pub mod rows;
 pub mod schemas;
+pub mod selection;
 mod severity;
 mod signals;
 mod suggest;
+pub mod topic_deletion;
 pub mod tree;
 pub mod vocabulary;
+pub mod warnings;
 mod watch;
 
 use std::ffi::OsString;
 use std::num::ParseIntError;
 
-use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{ArgMatches, FromArgMatches};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
 use kr_text::local_time::show_exact_time;
-use kr_text::{spelling, zone};
+use kr_text::zone;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
-use commands::Command;
+use commands::{Cli, Command};
 use config::Config;
 use context::Context;
-use output::ViewOptions;
+use context::program::{NestedRun, Program};
+use output::{ViewOptions, watch_option};
 
 pub use environment::Environment;
 pub use error::{CliError, Exit};
 pub use io::Io;
+
+/// Entry points of this program, for the commands that describe it or run other command lines.
+pub const PROGRAM: Program = Program { tree: tree::full, run_line, run_nested };
 
 /// Runs one command until it ends. All its output has been written when this function returns.
 pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, mut io: Io) -> Exit {
@@ -70,13 +85,37 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         Ok(config) => config,
         Err(error) => return error::report(error, &mut io),
     };
-    let mut context = Context::new(cli.global, config, environment, io);
+    let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
     context.view = ViewOptions::of(&matches);
     carry_out(cli.command, &matches, context)
 }
 
+fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {
+    let parsed = tree::command()
+        .try_get_matches_from(words)
+        .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
+    match parsed {
+        Ok((cli, matches)) => {
+            context.view = ViewOptions::of(&matches);
+            carry_out(cli.command, &matches, context)
+        }
+        Err(error) => {
+            context.io.print_stderr(&error.render().to_string());
+            Exit::USAGE
+        }
+    }
+}
+
+fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
+    Box::pin(async move {
+        let (cli, _) = tree::parse(&words)
+            .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
+        commands::run(cli.command, context).await
+    })
+}
+
 /// Runs a parsed command in its own runtime and reports its error, if any.
-pub(crate) fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
+fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
     let verbosity = context.global.verbose;
     let outcome = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -86,7 +125,7 @@ pub(crate) fn carry_out(command: Command, matches: &ArgMatches, mut context: Con
             let _said = tracing::subscriber::set_default(listener(verbosity));
             let outcome = runtime.block_on(async {
                 commands::dev::refuse_unused_options(&args::innermost(matches).0, &context.global)?;
-                if let Some(interval) = watch::interval(matches) {
+                if let Some(interval) = watch_option::interval(matches) {
                     return watch::run(matches, interval, &mut context).await;
                 }
                 let outcome = commands::run(command, &mut context).await;

@@ -6,9 +6,9 @@ use std::ffi::OsString;
 use clap::Command;
 use clap::error::ErrorKind;
 use kr_client::options::properties::is_secret;
-use kr_text::shell;
+use kr_text::{shell, spelling};
 
-use crate::{spelling, tree, vocabulary};
+use crate::{tree, vocabulary};
 
 /// Subcommands of `kr dev` that users type without `dev`.
 const OF_DEV: [&str; 10] = ["up", "down", "run", "kill", "start", "stop", "pause", "resume", "heal", "logs"];

@@ -98,7 +98,7 @@ pub(crate) use published;
 /// Defines and registers item types with the data, table and name of another type: each has its own kind, command, and
 /// text if there are no items.
 macro_rules! published_as {
-    ($item:ident: $($(#[$doc:meta])* $name:ident = $kind:literal, $command:literal, $if_empty:literal;)+) => {$(
+    ($item:ident, $table:path: $($(#[$doc:meta])* $name:ident = $kind:literal, $command:literal, $if_empty:literal;)+) => {$(
         $(#[$doc])*
         #[derive(Debug, Serialize, JsonSchema)]
         #[serde(transparent)]
@@ -114,7 +114,7 @@ macro_rules! published_as {
             const KIND: &'static str = $kind;
 
             fn write(items: &[Self], page: &mut Page) {
-                page.table_or(&$item::table(items.iter().map(|item| &item.0)), $if_empty);
+                page.table_or(&$table(items.iter().map(|item| &item.0)), $if_empty);
             }
 
             fn name(&self) -> String {

@@ -7,10 +7,10 @@ use std::error::Error as _;
 use std::time::Duration;
 
 use kr_client::ResourceName;
+use kr_text::spelling::nearest;
 
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::spelling::nearest;
 
 /// Maximum time to look for a suggestion.
 const BUDGET: Duration = Duration::from_secs(1);

@@ -9,9 +9,9 @@ use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
 
 use crate::args::GLOBAL;
 use crate::commands::{Cli, dev};
-use crate::output::metrics;
 use crate::output::options::{HEADING as OUTPUT, ViewArgs, with_metrics};
-use crate::{help, schemas, vocabulary, watch};
+use crate::output::{metrics, watch_option};
+use crate::{help, schemas, vocabulary};
 
 /// Returns the tree for parsing and help. `-h` shows fewer options than `--help`.
 pub fn command() -> Command {
@@ -208,7 +208,7 @@ fn with_output_options(mut command: Command, path: &[String]) -> Command {
     if metrics::COMMANDS.contains(&path.join(" ").as_str()) {
         command = command.mut_args(|arg| if arg.get_id() == "output" { with_metrics(arg) } else { arg });
     }
-    if watch::can_be_watched(path, &command) { command.arg(watch::arg()) } else { command }
+    if watch_option::can_be_watched(path, &command) { command.arg(watch_option::arg()) } else { command }
 }
 
 /// Returns true if `-h` hides the option: the common options except the most important ones.
@@ -220,6 +220,7 @@ fn is_rare(arg: &Arg) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::output::watch_option::ID;
 
     #[test]
     fn command_tree_is_valid() {
@@ -319,7 +320,7 @@ mod tests {
         let root = command();
         let watched: Vec<String> = leaves(&root)
             .into_iter()
-            .filter(|leaf| leaf.command.get_arguments().any(|arg| arg.get_id() == watch::ID))
+            .filter(|leaf| leaf.command.get_arguments().any(|arg| arg.get_id() == ID))
             .map(|leaf| leaf.path)
             .collect();
         for path in ["topic list", "topic describe", "group describe", "quorum status", "dev status"] {

@@ -1,7 +1,7 @@
 //! `kr completion`: prints the completion script for a shell.
 
 use crate::commands::prelude::*;
-use crate::complete::Shell;
+use crate::completion_scripts::Shell;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -23,6 +23,6 @@ pub struct CompletionArgs {
 
 /// Runs `kr completion`.
 pub fn run(args: &CompletionArgs, context: &mut Context) -> Result<Exit, CliError> {
-    context.io.print(args.shell.script())?;
+    context.io.print(args.shell.script(context.program.tree))?;
     Ok(Exit::DONE)
 }

@@ -8,7 +8,6 @@ use kr_ops::error::Kind;
 
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::tree;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -37,15 +36,15 @@ pub struct ManPage {
     pub text: Vec<u8>,
 }
 
-/// Returns the pages of all visible commands.
-pub fn pages() -> Vec<ManPage> {
+/// Returns the pages of all visible commands of a tree.
+pub fn pages(mut root: Command) -> Vec<ManPage> {
     fn visit(command: &Command, name: &str, found: &mut Vec<ManPage>) {
         found.push(page(command, name));
         for inner in command.get_subcommands().filter(|inner| !inner.is_hide_set()) {
             visit(inner, &format!("{name}-{}", inner.get_name()), found);
         }
     }
-    let mut root = tree::full();
+
     root.build();
     let mut found = Vec::new();
     visit(&root, "kr", &mut found);
@@ -68,7 +67,7 @@ pub fn run(args: &ManArgs, context: &mut Context) -> Result<Exit, CliError> {
     if let Some(directory) = &args.install {
         return install(directory.as_deref(), context);
     }
-    let mut root = tree::full();
+    let mut root = (context.program.tree)();
     root.build();
     let (mut command, mut name) = (&root, "kr".to_owned());
     for word in &args.command {
@@ -95,7 +94,7 @@ fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliE
         CliError::failed(format!("cannot write manual pages to {}", directory.display())).caused_by(error)
     };
     std::fs::create_dir_all(&directory).map_err(failed)?;
-    let pages = pages();
+    let pages = pages((context.program.tree)());
     for page in &pages {
         std::fs::write(directory.join(&page.file), &page.text).map_err(failed)?;
     }

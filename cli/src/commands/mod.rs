@@ -22,7 +22,6 @@ pub mod key;
 pub mod logdir;
 pub mod man;
 pub mod migrate;
-pub mod names;
 #[cfg(test)]
 mod one_diagnosis;
 pub mod partition;
@@ -32,14 +31,12 @@ pub mod pulse;
 pub mod quorum;
 pub mod quota;
 pub mod reassign;
-mod record_schemas;
 pub mod schema;
 pub mod throttle;
 pub mod token;
 pub mod topic;
 pub mod tui;
 pub mod txn;
-mod unconfirmed;
 pub mod undo;
 pub mod user;
 pub mod wait;
@@ -82,7 +79,7 @@ pub enum Command {
     Dev(dev::DevCommand),
     /// Create, list, describe, configure and delete topics
     #[command(subcommand, aliases = ["topics", "t"])]
-    Topic(topic::TopicCommand),
+    Topic(TopicOrRecordsCommand),
     /// List and describe consumer groups, show their lag, reset their offsets
     #[command(subcommand, aliases = ["groups", "g"])]
     Group(group::GroupCommand),
@@ -184,6 +181,19 @@ pub enum Command {
     Man(man::ManArgs),
 }
 
+/// Verbs of `kr topic`, with the other names of `kr produce` and `kr consume`.
+#[derive(Debug, Subcommand)]
+pub enum TopicOrRecordsCommand {
+    #[command(flatten)]
+    Topic(topic::TopicCommand),
+    /// Same as `kr produce`
+    #[command(hide = true)]
+    Produce(produce::ProduceArgs),
+    /// Same as `kr consume`
+    #[command(hide = true)]
+    Consume(consume::ConsumeArgs),
+}
+
 /// Runs a command.
 pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     let outcome = match command {
@@ -198,7 +208,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
             // These commands wait for an event until their timeout. All others only wait for responses.
             let waits = match &command {
                 Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
-                Command::Topic(command) => command.waits(),
+                Command::Topic(TopicOrRecordsCommand::Topic(command)) => command.waits(),
                 _ => false,
             };
             let is_watched = context.watched.is_some() || context.known_options.is_some();
@@ -247,7 +257,7 @@ async fn wait_past_deadline(deadline: &Deadline) {
 /// The future of each command is allocated on the heap, because together they would exceed the stack of a thread.
 async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     match command {
-        Command::Topic(command) => Box::pin(topic::run(command, context)).await,
+        Command::Topic(TopicOrRecordsCommand::Topic(command)) => Box::pin(topic::run(command, context)).await,
         Command::Partition(command) => Box::pin(partition::run(command, context)).await,
         Command::Group(command) => Box::pin(group::run(command, context)).await,
         Command::Broker(command) => Box::pin(broker::run(command, context)).await,
@@ -271,15 +281,22 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Pulse => Box::pin(pulse::run(context)).await,
         Command::Doctor(args) => Box::pin(doctor::run(&args, context)).await,
         Command::Watch(args) => Box::pin(watch::run(&args, context)).await,
-        Command::Migrate(command) => Box::pin(migrate::run(*command, context)).await,
+        Command::Migrate(command) => Box::pin(migrate::run(*command, dev::up_seeded, context)).await,
         Command::Wait(args) => Box::pin(wait::run(&args, context)).await,
         Command::Journal(args) => journal::run(&args, context),
         Command::Undo(command) => Box::pin(undo::run(command, context)).await,
-        Command::Produce(args) => Box::pin(produce::run(args, context)).await,
-        Command::Consume(args) => Box::pin(consume::run(args, context)).await,
+        Command::Produce(args) | Command::Topic(TopicOrRecordsCommand::Produce(args)) => {
+            Box::pin(produce::run(args, context)).await
+        }
+        Command::Consume(args) | Command::Topic(TopicOrRecordsCommand::Consume(args)) => {
+            Box::pin(consume::run(args, context)).await
+        }
         Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
-        Command::Decode(args) => Box::pin(decode::run(args, context)).await,
+        Command::Decode(args) if args.is_metadata_log() => {
+            Box::pin(decode::metadata::run(&args, context)).await
+        }
+        Command::Decode(args) => Box::pin(consume::run(consume_decoded(args)?, context)).await,
         Command::Schema(command) => Box::pin(schema::run(command, context)).await,
         Command::Key(command) => Box::pin(key::run(command, context)).await,
         Command::Context(command) => Box::pin(self::context::run(command, context)).await,
@@ -287,6 +304,24 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Completion(args) => completion::run(&args, context),
         Command::Man(args) => man::run(&args, context),
     }
+}
+
+/// Returns the `kr consume --decode` that `kr decode` stands for.
+fn consume_decoded(args: decode::DecodeArgs) -> Result<consume::ConsumeArgs, CliError> {
+    args.check_topic()?;
+    let decode::DecodeArgs { topic, partitions, offset, until, tail, count, follow, json } = args;
+    Ok(consume::ConsumeArgs {
+        names: vec![topic],
+        partitions,
+        offset,
+        until,
+        tail,
+        count,
+        follow,
+        json,
+        decode: true,
+        ..consume::ConsumeArgs::default()
+    })
 }
 
 #[cfg(test)]

@@ -13,12 +13,12 @@ use kr_monitor::snapshot::{
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::why;
+use kr_ops::partition::observe::ReplicaRow;
+use kr_ops::partition::reasons::{Facts, ReplicaObservations, State};
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::doctor::checks;
 use super::doctor::evidence::{Evidence, Setting};
-use super::partition::explain::reasons::{Facts, ReplicaObservations, State};
-use super::partition::observe::ReplicaRow;
 
 const REPLICAS: [i32; 4] = [1, 2, 3, 4];
 

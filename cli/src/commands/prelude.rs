@@ -5,7 +5,7 @@ pub(crate) use kr_client::Client;
 pub(crate) use kr_client::safety::Operation;
 pub(crate) use kr_ops::change::{Plan, Risk};
 pub(crate) use kr_ops::error::Kind;
-pub(crate) use kr_ops::report::{Failure, Report, failures, successes};
+pub(crate) use kr_ops::report::{Failure, Report, successes};
 pub(crate) use kr_text::count::counted;
 pub(crate) use schemars::JsonSchema;
 pub(crate) use serde::Serialize;

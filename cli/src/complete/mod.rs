@@ -1,4 +1,4 @@
-//! Shell completion: the scripts that shells load, and the responses to their requests.
+//! Shell completion: the responses to the requests of [`crate::completion_scripts`].
 //!
 //! The script calls `kr` with [`VARIABLE`] set to the name of the shell, and with the words typed so far. clap finds
 //! matching commands and options, and [`names`] provides names from the cluster and the configuration. Nothing is
@@ -13,97 +13,20 @@ mod names;
 use std::ffi::{OsStr, OsString};
 use std::sync::Arc;
 
-use clap::{ArgMatches, Command, FromArgMatches, ValueEnum};
+use clap::{ArgMatches, Command, FromArgMatches};
 use clap_complete::engine::{PathCompleter, ValueCompleter as _};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCompleter, CompletionCandidate};
 
 use crate::args::GlobalArgs;
+use crate::completion_scripts::VARIABLE;
 use crate::environment::Environment;
 use crate::error::Exit;
 use crate::io::Io;
 use crate::output::escape::is_unsafe;
 use crate::tree;
-
 use line::TypedLine;
 use names::{Kind, Source};
-
-/// Variable that the scripts set to the name of the shell.
-pub const VARIABLE: &str = "KR_COMPLETE";
-
-/// Shells with completion support.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Shell {
-    /// GNU Bash 4.4 or newer
-    Bash,
-    /// Zsh
-    Zsh,
-    /// fish
-    Fish,
-    /// PowerShell
-    #[value(alias = "pwsh")]
-    Powershell,
-    /// Elvish
-    Elvish,
-    /// Nushell; does not complete names from the cluster
-    #[value(alias = "nu")]
-    Nushell,
-}
-
-impl Shell {
-    /// Returns the name of the script in `completions`, as expected by the shell.
-    pub fn file(self) -> &'static str {
-        match self {
-            Self::Bash => "kr.bash",
-            Self::Zsh => "_kr",
-            Self::Fish => "kr.fish",
-            Self::Powershell => "kr.ps1",
-            Self::Elvish => "kr.elv",
-            Self::Nushell => "kr.nu",
-        }
-    }
-
-    /// Returns the completion script.
-    pub fn script(self) -> Vec<u8> {
-        let mut script = Vec::new();
-        let name = match self {
-            Self::Bash => return bash::SCRIPT.into(),
-            Self::Zsh => "zsh",
-            Self::Fish => "fish",
-            Self::Powershell => "powershell",
-            Self::Elvish => "elvish",
-            Self::Nushell => {
-                let mut command = tree::full();
-                clap_complete::generate(clap_complete_nushell::Nushell, &mut command, "kr", &mut script);
-                return script;
-            }
-        };
-        let shells = Shells::builtins();
-        let completer = shells.completer(name).expect("the shell is built in");
-        completer
-            .write_registration(VARIABLE, "kr", "kr", "kr", &mut script)
-            .expect("writing to memory does not fail");
-        // End the script with a single line break, regardless of the shell's template.
-        if self == Self::Zsh {
-            autoloaded(&mut script);
-        }
-        let end = script.iter().rposition(|byte| !byte.is_ascii_whitespace()).map_or(0, |last| last + 1);
-        script.truncate(end);
-        script.push(b'\n');
-        script
-    }
-}
-
-/// Adapts the script so that it can be installed as `_kr` in zsh's `fpath`. There, the first completion runs the whole
-/// file and expects a result in addition to the registration.
-fn autoloaded(script: &mut Vec<u8>) {
-    const REGISTERS: &str = "compdef _clap_dynamic_completer_kr kr";
-    const ANSWERS: &str = r#"if [[ "$funcstack[1]" == "_kr" ]]; then
-    _clap_dynamic_completer_kr "$@"
-fi"#;
-    let text = String::from_utf8_lossy(script).replace(REGISTERS, &format!("{REGISTERS}\n{ANSWERS}"));
-    *script = text.into_bytes();
-}
 
 /// Responds to a completion request. Returns `None` if this is a normal call.
 pub(crate) fn respond(args: &[OsString], environment: &Environment, io: &mut Io) -> Option<Exit> {
@@ -249,7 +172,10 @@ impl Suggestions {
 
 #[cfg(test)]
 mod tests {
+    use clap::ValueEnum;
+
     use super::*;
+    use crate::completion_scripts::Shell;
 
     #[test]
     fn cluster_in_the_typed_command_is_used() {
@@ -269,7 +195,7 @@ mod tests {
     #[test]
     fn every_shell_has_a_completion_script() {
         for shell in Shell::value_variants() {
-            let script = String::from_utf8(shell.script()).unwrap();
+            let script = String::from_utf8(shell.script(tree::full)).unwrap();
             assert!(script.contains("kr"), "{shell:?}");
             assert!(*shell == Shell::Nushell || script.contains(VARIABLE), "{shell:?}");
         }

@@ -45,11 +45,11 @@ use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
+use kr_text::spelling;
 
 use crate::args::GlobalArgs;
 use crate::environment::Environment;
 use crate::error::CliError;
-use crate::spelling;
 
 pub use secrets::SecretResolver;
 pub use store::{Color, ContextEntry, Registered, Store, forget_dev_context, register_dev_context};

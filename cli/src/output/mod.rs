@@ -1,6 +1,7 @@
 //! Output of commands: tables for people, documents and lines for programs.
 //!
-//! A command builds a [`Report`] of [`Item`]s. Apart from it, only the record streams of `produce` and `consume` write
+//! A command builds a [`kr_ops::report::Report`] of [`Item`]s.
+//! Apart from it, only the record streams of `produce` and `consume` write
 //! data to stdout. Text is escaped here, so that no command can forget it.
 
 mod arrange;
@@ -15,6 +16,7 @@ pub mod page;
 pub(crate) mod render;
 pub mod style;
 pub mod table;
+pub mod watch_option;
 
 use schemars::JsonSchema;
 use serde::Serialize;

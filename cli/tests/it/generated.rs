@@ -9,7 +9,7 @@ use std::{env, fs};
 
 use clap::ValueEnum;
 use kr::commands::man;
-use kr::complete::Shell;
+use kr::completion_scripts::Shell;
 use kr::schemas;
 
 use super::kr;
@@ -67,13 +67,14 @@ fn schemas_are_up_to_date() {
 
 #[test]
 fn completion_scripts_are_up_to_date() {
-    let files = Shell::value_variants().iter().map(|shell| (shell.file().to_owned(), shell.script()));
+    let files =
+        Shell::value_variants().iter().map(|shell| (shell.file().to_owned(), shell.script(kr::tree::full)));
     check_or_update("completions", &files.collect::<Vec<_>>());
 }
 
 #[test]
 fn manual_pages_are_up_to_date() {
-    let files = man::pages().into_iter().map(|page| (page.file, page.text));
+    let files = man::pages(kr::tree::full()).into_iter().map(|page| (page.file, page.text));
     check_or_update("man", &files.collect::<Vec<_>>());
 }
 
@@ -86,5 +87,5 @@ fn manual_pages_are_printed_and_installed() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("man1").display().to_string();
     assert_eq!(kr(&["man", "--install", &path]).code, 0);
-    assert_eq!(found(Path::new(&path)).len(), man::pages().len());
+    assert_eq!(found(Path::new(&path)).len(), man::pages(kr::tree::full()).len());
 }

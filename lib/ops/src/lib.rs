@@ -1,10 +1,32 @@
 //! Operations on a Kafka cluster, without arguments or tables.
 //!
 //! Functions return plans, findings and results as values. The commands parse arguments, call this crate and print.
+//!
+//! - [`error`], [`report`], [`observer`] and [`change`] are the types that all operations use.
+//! - [`topic`], [`partition`], [`cluster`], [`config`], [`acl`], [`group`] and [`reassign`] read and change one kind of
+//!   resource.
+//! - [`review`] determines the warnings and the risk of a change.
+//! - [`manifest`] parses and compares cluster files. [`export`] and [`apply`] connect them to a cluster.
+//! - [`undo`], [`doctor`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
 
+pub mod acl;
+pub mod apply;
 pub mod change;
+pub mod cluster;
+pub mod cluster_state;
+pub mod condition;
+pub mod config;
+pub mod credentials;
 pub mod denied;
+pub mod diff;
 pub mod error;
+pub mod export;
+pub mod group;
 pub mod manifest;
 pub mod observer;
+pub mod partition;
+pub mod reassign;
 pub mod report;
+pub mod review;
+pub mod topic;
+pub mod undo;

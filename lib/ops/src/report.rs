@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::ErrorClass;
+use kr_client::admin::Hidden;
 use kr_text::causes::with_causes;
 use kr_wire::error_code::ErrorCode;
 use schemars::JsonSchema;
@@ -167,4 +168,10 @@ impl<T> Default for Report<T> {
     fn default() -> Self {
         Self::of(Vec::new())
     }
+}
+
+/// Returns the failure of a command whose verdict is about all objects, although some may be hidden.
+pub fn hidden_failure(hidden: &Hidden) -> Failure {
+    let kind = if hidden.needs.is_some() { Kind::Denied } else { Kind::Failed };
+    Failure { kind, ..Failure::new("INCOMPLETE", hidden.subject, hidden.to_string()) }
 }

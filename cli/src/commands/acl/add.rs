@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 
 use kr_client::admin::{Acl, AclFilter, AclIndex, Permission, ResourceType};
 use kr_client::undo::{AclEntry, UndoData};
+use kr_ops::acl::authorizer::knows_subnets;
+use kr_ops::review::acls::{warn_if_not_enforced, warn_of_mistakes};
 
-use super::authorizer::{knows_subnets, why_not_enforced};
 use super::file::read_acls;
-use super::row::AclRow;
 use super::rules::RuleArgs;
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -84,9 +85,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let client = context.client_to_change().await?;
     let known = client.list_acls(&AclFilter::default()).await?;
     warn_of_mistakes(&wanted, knows_subnets(&client).await?, context);
-    if let Some(reason) = why_not_enforced(&client).await {
-        context.warn(&format!("warning: this cluster stores ACLs but does not enforce them: {reason}"));
-    }
+    warn_if_not_enforced(&client, context).await;
     let exists = |acl: &Acl| known.binary_search(acl).is_ok();
     let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
     let rows = wanted.iter().map(row).collect();
@@ -109,21 +108,6 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         Ok(Some(UndoData::Acls { added, removed: Vec::new() }))
     })
     .await
-}
-
-/// Prints a warning for the first ACL with each kind of mistake.
-pub fn warn_of_mistakes(acls: &[Acl], knows_subnets: bool, context: &mut Context) {
-    let mut seen = BTreeSet::new();
-    for acl in acls {
-        let warning = match acl.mistake(knows_subnets) {
-            Some(mistake) => format!("will not match as intended: {mistake}"),
-            None if acl.principal.starts_with("User:") => continue,
-            None => "matches only with a custom authorizer or principal builder: Kafka's own principals start with User:".to_owned(),
-        };
-        if seen.insert(warning.clone()) {
-            context.warn(&format!("warning: the ACL '{acl}' {warning}"));
-        }
-    }
 }
 
 fn plan(fresh: &[Acl], known: &[Acl]) -> Plan<'static> {

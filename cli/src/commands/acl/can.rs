@@ -3,14 +3,13 @@
 
 use std::net::IpAddr;
 
-use kr_client::admin::{
-    AclFilter, AclIndex, AclOperation, AclQuestion, AclVerdict, address_in_acls, preceding_check,
-};
+use kr_client::admin::{AclFilter, AclIndex, AclOperation, AclQuestion, AclVerdict, address_in_acls};
+use kr_ops::acl::access::{ANY_HOST, verdict};
+use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
+use kr_ops::acl::principal;
 
-use super::authorizer::{Authorizer, Resource, knows_subnets};
-use super::row::AclRow;
-use super::rules::principal;
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -35,9 +34,6 @@ pub struct CanArgs {
     #[arg(long, value_name = "ADDRESS")]
     host: Option<String>,
 }
-
-/// Host that matches no ACL with a specific host, because no address looks like this.
-pub const ANY_HOST: &str = "(any other)";
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct AclCheckRow {
@@ -121,17 +117,6 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
     let allowed = row.allowed;
     let exit = context.show(&Report::of(vec![row]))?;
     Ok(if allowed == Some(true) { exit } else { Exit::CONDITION })
-}
-
-/// Returns the decision about a question. It may follow from an ACL about something else, which brokers check before.
-pub fn verdict<'a>(
-    acls: &'a AclIndex,
-    question: &AclQuestion<'_>,
-    allow_everyone: Option<bool>,
-) -> AclVerdict<'a> {
-    let before = preceding_check(question).map(|question| acls.decide(&question));
-    let allowed = before.filter(|verdict| verdict.is_allowed(allow_everyone) == Some(true));
-    allowed.unwrap_or_else(|| acls.decide(question))
 }
 
 fn check_access(acls: &AclIndex, question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {

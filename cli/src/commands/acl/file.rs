@@ -2,7 +2,7 @@
 
 use kr_client::admin::Acl;
 
-use crate::commands::apply::files::load;
+use crate::cluster_files::load;
 use crate::commands::prelude::*;
 
 /// Returns the ACLs of a file, sorted and without duplicates. The path `-` is standard input.

@@ -1,15 +1,12 @@
 //! `kr acl lint`: finds ACLs without effect (redundant, overridden by a denial, or unable to match), ACLs that allow too
 //! much, and ACLs for missing topics.
 
-use std::collections::BTreeSet;
+use kr_client::admin::{Acl, AclFilter};
+use kr_ops::acl::authorizer::knows_subnets;
+use kr_ops::acl::lint::{AclProblem, findings, missing_topics};
 
-use kr_client::admin::{
-    Acl, AclFilter, AclIndex, AclOperation, Listing, PatternType, Permission, ResourceType,
-};
-
-use super::authorizer::knows_subnets;
-use super::row::AclRow;
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 /// Arguments of `kr acl lint`.
 #[derive(Debug, Args)]
@@ -28,6 +25,28 @@ struct AclProblemRow {
     other: Option<AclRow>,
     /// Reason why the ACL never matches; null for other findings.
     mistake: Option<String>,
+    #[serde(skip)]
+    because: String,
+}
+
+impl AclProblemRow {
+    fn of((acl, problem): (&Acl, AclProblem)) -> Self {
+        let finding = problem.name();
+        let (other, because, mistake) = match problem {
+            AclProblem::Overridden(other) => {
+                let other = AclRow::of(&other);
+                (Some(other.clone()), format!("denied by {}", other.name()), None)
+            }
+            AclProblem::Redundant(other) => {
+                let other = AclRow::of(&other);
+                (Some(other.clone()), format!("already covered by {}", other.name()), None)
+            }
+            AclProblem::Wide => (None, "allows every principal or every operation".to_owned(), None),
+            AclProblem::NeverMatches(mistake) => (None, mistake.clone(), Some(mistake)),
+            AclProblem::NoSuchTopic => (None, "no topic has this name".to_owned(), None),
+        };
+        Self { finding, acl: AclRow::of(acl), other, mistake, because }
+    }
 }
 
 impl Item for AclProblemRow {
@@ -35,14 +54,7 @@ impl Item for AclProblemRow {
     const COLUMNS: Columns<Self> = &[
         ("FINDING", |row| Cell::text(row.finding)),
         ("ACL", |row| Cell::text(row.acl.name())),
-        ("BECAUSE", |row| {
-            Cell::text(match (&row.other, row.finding) {
-                (Some(other), "beaten") => format!("denied by {}", other.name()),
-                (Some(other), _) => format!("already covered by {}", other.name()),
-                (None, "wide") => "allows every principal or every operation".to_owned(),
-                (None, _) => row.mistake.as_deref().unwrap_or("no topic has this name").to_owned(),
-            })
-        }),
+        ("BECAUSE", |row| Cell::text(&row.because)),
     ];
     const IF_EMPTY: &str = "no problems found";
 
@@ -59,140 +71,8 @@ pub async fn run(args: &LintArgs, context: &mut Context) -> Result<Exit, CliErro
     let acls = client.list_acls(&AclFilter::default()).await?;
     let missing = missing_topics(&client, &acls).await?;
     let rows = findings(&acls, &missing, knows_subnets(&client).await?);
+    let rows: Vec<AclProblemRow> = rows.into_iter().map(AclProblemRow::of).collect();
     let is_clean = rows.is_empty();
     let exit = context.show(&Report::of(rows))?;
     Ok(if args.fail && !is_clean { Exit::CONDITION } else { exit })
-}
-
-/// Returns the name of the topic if the ACL is for a single one.
-fn single_topic(acl: &Acl) -> Option<&str> {
-    let is_single = acl.resource_type == ResourceType::Topic && acl.pattern == PatternType::Literal;
-    (is_single && !acl.has_wildcard_name()).then_some(acl.resource_name.as_str())
-}
-
-/// Returns the topics of the ACLs that are known not to exist. A topic that this user may not describe is not among them.
-async fn missing_topics<'a>(client: &Client, acls: &'a [Acl]) -> Result<BTreeSet<&'a str>, CliError> {
-    let mut missing: BTreeSet<&str> = acls.iter().filter_map(single_topic).collect();
-    for topic in client.list_topics().await? {
-        missing.remove(topic.name.as_str());
-    }
-    if client.hidden(Listing::Topics).await.is_some() {
-        let hidden = client.hidden_topics(&missing.iter().copied().collect::<Vec<_>>()).await?;
-        missing.retain(|name| !hidden.contains(*name));
-    }
-    Ok(missing)
-}
-
-fn findings(acls: &[Acl], missing_topics: &BTreeSet<&str>, knows_subnets: bool) -> Vec<AclProblemRow> {
-    let row = |finding, acl, other: Option<&Acl>| AclProblemRow {
-        finding,
-        acl: AclRow::of(acl),
-        other: other.map(AclRow::of),
-        mistake: None,
-    };
-    let index = AclIndex::new(acls, knows_subnets);
-    let mut rows = Vec::new();
-    for acl in acls {
-        if let Some(mistake) = acl.mistake(knows_subnets) {
-            rows.push(AclProblemRow { mistake: Some(mistake), ..row("never-matches", acl, None) });
-            continue;
-        }
-        let wider = index.covering(acl);
-        let others = || wider.iter().copied().filter(|other| *other != acl);
-        let same = others().find(|other| {
-            // Roles add "describe" together with "write" on purpose. Of two equivalent ACLs, the first one is needed.
-            other.permission == acl.permission
-                && (other.operation == AclOperation::All || other.operation == acl.operation)
-                && (*other < acl || !index.covering(other).contains(&acl))
-        });
-        let denial = others().find(|other| {
-            // A denial affects only its own operation. An ACL that allows "read" still allows "describe" if reading is
-            // denied.
-            let is_whole = other.operation == AclOperation::All || !implies_more(acl.operation);
-            acl.permission == Permission::Allow && other.permission == Permission::Deny && is_whole
-        });
-        let is_wide = acl.permission == Permission::Allow
-            && (acl.principal == "User:*" && acl.operation != AclOperation::Describe
-                || acl.operation == AclOperation::All && acl.resource_name == "*");
-        let is_missing = single_topic(acl).is_some_and(|name| missing_topics.contains(name));
-        rows.extend(denial.map(|denial| row("beaten", acl, Some(denial))));
-        rows.extend(same.filter(|_| denial.is_none()).map(|same| row("redundant", acl, Some(same))));
-        rows.extend(is_wide.then(|| row("wide", acl, None)));
-        rows.extend(is_missing.then(|| row("no-such-topic", acl, None)));
-    }
-    rows
-}
-
-/// Returns true if allowing the operation implies others.
-fn implies_more(operation: AclOperation) -> bool {
-    use AclOperation::{All, Alter, AlterConfigs, Delete, Read, Write};
-    matches!(operation, All | Read | Write | Delete | Alter | AlterConfigs)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn acl(permission: Permission, principal: &str, operation: AclOperation, name: &str) -> Acl {
-        Acl {
-            resource_type: ResourceType::Topic,
-            resource_name: name.to_owned(),
-            pattern: PatternType::Literal,
-            principal: principal.to_owned(),
-            host: "*".to_owned(),
-            operation,
-            permission,
-        }
-    }
-
-    fn found(acls: &[Acl]) -> Vec<(&'static str, String)> {
-        findings(acls, &BTreeSet::from(["gone"]), true)
-            .into_iter()
-            .map(|row| (row.finding, row.acl.operation.to_owned()))
-            .collect()
-    }
-
-    #[test]
-    fn acl_covered_by_another_is_redundant() {
-        let acls = [
-            acl(Permission::Allow, "User:a", AclOperation::All, "t"),
-            acl(Permission::Allow, "User:a", AclOperation::Describe, "t"),
-            acl(Permission::Allow, "User:b", AclOperation::Read, "t"),
-            acl(Permission::Allow, "User:b", AclOperation::Describe, "t"),
-        ];
-        assert_eq!(found(&acls), [("redundant", "describe".to_owned())]);
-    }
-
-    #[test]
-    fn acl_is_overridden_only_by_a_complete_denial() {
-        let allowed = acl(Permission::Allow, "User:a", AclOperation::Read, "t");
-        let read = acl(Permission::Deny, "User:a", AclOperation::Read, "t");
-        assert_eq!(found(&[allowed.clone(), read]), []);
-        let all = acl(Permission::Deny, "User:a", AclOperation::All, "t");
-        assert_eq!(found(&[allowed, all]), [("beaten", "read".to_owned())]);
-    }
-
-    #[test]
-    fn only_one_of_two_equivalent_acls_is_redundant() {
-        let from = |host: &str| Acl {
-            host: host.to_owned(),
-            ..acl(Permission::Allow, "User:a", AclOperation::Read, "t")
-        };
-        assert_eq!(found(&[from("10.0.0.1"), from("10.0.0.1/32")]), [("redundant", "read".to_owned())]);
-    }
-
-    #[test]
-    fn acl_that_cannot_match_is_found() {
-        let acls = [acl(Permission::Deny, "user:a", AclOperation::Read, "t")];
-        assert_eq!(found(&acls), [("never-matches", "read".to_owned())]);
-    }
-
-    #[test]
-    fn broad_acls_and_missing_topics_are_found() {
-        let acls = [
-            acl(Permission::Allow, "User:*", AclOperation::Write, "t"),
-            acl(Permission::Allow, "User:b", AclOperation::Read, "gone"),
-        ];
-        assert_eq!(found(&acls), [("wide", "write".to_owned()), ("no-such-topic", "read".to_owned())]);
-    }
 }

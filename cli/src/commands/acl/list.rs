@@ -2,9 +2,9 @@
 
 use kr_client::admin::AclFilter;
 
-use super::row::AclRow;
 use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -1,19 +1,13 @@
 //! `kr acl`: manages access control lists. One file per subcommand.
 
 mod add;
-pub mod authorizer;
 mod can;
 mod file;
 mod lint;
 mod list;
 mod remove;
-mod row;
 mod rules;
 mod who_can;
-
-pub use add::warn_of_mistakes;
-pub use row::AclRow;
-pub use rules::principal;
 
 use crate::commands::prelude::*;
 

@@ -3,9 +3,9 @@
 use kr_client::admin::{Acl, AclFilter};
 use kr_client::undo::{AclEntry, UndoData};
 
-use super::row::AclRow;
 use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

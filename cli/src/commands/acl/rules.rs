@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 use kr_client::admin::{Acl, AclIndex, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
+use kr_ops::acl::principal;
 
 use crate::error::CliError;
 
@@ -192,11 +193,6 @@ fn check(kind: ResourceType, operation: AclOperation) -> Result<(), CliError> {
     let known: Vec<&str> = kind.operations().iter().map(|operation| operation.name()).collect();
     Err(CliError::usage(format!("\"{operation}\" is not an operation on a {kind}"))
         .hint(format!("use all, {}", known.join(", "))))
-}
-
-/// Adds `User:` to a plain name. Text with a colon is used unchanged.
-pub fn principal(text: &str) -> String {
-    if text.contains(':') { text.to_owned() } else { format!("User:{text}") }
 }
 
 /// Returns the name of a resource as brokers check it. A user is named by its whole principal.

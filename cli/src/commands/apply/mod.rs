@@ -1,28 +1,21 @@
-//! `kr apply`: makes a cluster match cluster files.
+//! `kr apply`: makes a cluster match cluster files, with the steps of [`kr_ops::apply`].
 //!
-//! [`kr_ops::manifest`] plans the changes. Nothing is sent unless everything that the files declare could be read, every change
-//! is possible and accepted by the cluster's validation, and the user keeps access.
+//! Nothing is sent unless everything that the files declare could be read, every change is possible and accepted by the
+//! cluster's validation, and the user keeps access.
 
-pub mod batch;
-pub mod files;
-mod own_access;
-pub mod passwords;
-mod replicas;
-pub mod review;
-pub mod send;
-
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use kr_client::undo::UndoData;
+use kr_ops::apply::passwords::{Passwords, declared, users_of};
+use kr_ops::apply::positions::located;
+use kr_ops::apply::{note_omissions, own_access, review, send};
+use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, ChangePlan, Difference, PlanOptions, Stage};
-use kr_ops::manifest::{Loaded, Object, Section};
+use kr_ops::manifest::{Loaded, Object};
 use kr_ops::observer::warn_each;
+use kr_ops::review::acls::warn_if_not_enforced;
 
-use self::files::{SectionArgs, load_sections, located};
-use self::passwords::Passwords;
-use crate::commands::acl::authorizer::why_not_enforced;
-use crate::commands::export::cluster_state::read_to_compare;
+use crate::cluster_files::{SectionArgs, load_sections, passwords};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -124,9 +117,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut passwords = Passwords::new();
     if failures.is_empty() {
         problems.extend(review::validate(&client, &plan.changes).await?);
-        for user in
-            passwords::users_of(&plan.changes).into_iter().filter(|u| passwords::is_passive(&loaded, u))
-        {
+        for user in users_of(&plan.changes).into_iter().filter(|u| passwords::is_passive(&loaded, u)) {
             match passwords::resolve(&loaded, user, context) {
                 Ok(password) => drop(passwords.insert(user.to_owned(), password)),
                 Err(error) => {
@@ -146,9 +137,8 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     context.print_incomplete();
     let changes_acls =
         plan.changes.iter().any(|change| matches!(change.stage(), Stage::AddAcls | Stage::RemoveAcls));
-    if let Some(reason) = if changes_acls { why_not_enforced(&client).await } else { None } {
-        context.warn(&format!("warning: this cluster stores ACLs but does not enforce them: {reason}"));
-    } else if !args.allow_lockout {
+    let is_enforced = !(changes_acls && warn_if_not_enforced(&client, context).await);
+    if is_enforced && !args.allow_lockout {
         own_access::check_acls(&client, wanted, &cluster.content, &plan.changes).await?;
     }
     if !args.allow_lockout {
@@ -156,35 +146,6 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     note_omissions(&plan, context);
     carry_out(args, &plan, &loaded, passwords, context).await
-}
-
-/// Tells the user about what changes only on request: passwords, and the objects that `--prune` deletes.
-pub fn note_omissions(plan: &ChangePlan, context: &mut Context) {
-    if plan.uncompared_passwords > 0 {
-        let users = counted(plan.uncompared_passwords, "user");
-        context.note(&format!("not compared: the password of {users}; `kr apply --reset-passwords` sets it"));
-    }
-    let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
-    if !objects.is_empty() {
-        let objects = count_objects(&objects);
-        context.note(&format!(
-            "in the scope but not in the files: {objects}; to delete, run `kr apply --prune`"
-        ));
-    }
-}
-
-/// Counts objects by section: `2 topics, 1 ACL`.
-pub fn count_objects(objects: &BTreeSet<Object>) -> String {
-    let nouns = [
-        (Section::Topics, "topic"),
-        (Section::Acls, "ACL"),
-        (Section::Quotas, "quota"),
-        (Section::Users, "user"),
-    ];
-    let counts =
-        nouns.map(|(section, noun)| (objects.iter().filter(|o| o.section() == section).count(), noun));
-    let present = counts.into_iter().filter(|(count, _)| *count > 0);
-    present.map(|(count, noun)| counted(count, noun)).collect::<Vec<_>>().join(", ")
 }
 
 async fn carry_out(
@@ -195,19 +156,11 @@ async fn carry_out(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let (changes, objects) = (&planned.changes, planned.objects());
-    let operations: BTreeSet<Operation> =
-        changes.iter().map(|change| batch::operation(change.stage())).collect();
-    let operations = Vec::from_iter(operations);
-    let mut plan = Plan {
-        action: format!("change {}", count_objects(&objects)),
-        operations: &operations,
-        risk: Risk::Careful,
-        effects: Vec::new(),
-        targets: objects.iter().map(Object::name).collect(),
-        partitions: 0,
-    };
-    review::review(&client, changes, loaded, &mut plan, context).await?;
+    let changes = &planned.changes;
+    let operations = review::operations(changes);
+    let active = users_of(changes).into_iter().filter(|user| !passwords::is_passive(loaded, user));
+    let sources = active.map(|user| (user, declared(loaded, user).unwrap_or_default())).collect();
+    let mut plan = review::review(&client, planned, &operations, &sources, context).await?;
     let losses = review::deleted_topics(&client, changes).await?;
     if args.change.dry_run {
         warn_each(context, losses.iter().cloned());
@@ -216,9 +169,7 @@ async fn carry_out(
     let report = Report::of(changes.iter().map(ApplyRow::from).collect());
     change::make(context, &plan, &args.change, report, async |context, report| {
         // A file can name any command, so it runs only after the confirmation.
-        for user in
-            passwords::users_of(changes).into_iter().filter(|user| !passwords::is_passive(loaded, user))
-        {
+        for user in users_of(changes).into_iter().filter(|user| !passwords::is_passive(loaded, user)) {
             passwords.insert(user.to_owned(), passwords::resolve(loaded, user, context)?);
         }
         if !args.allow_lockout {

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigOp, ConfigTarget};
 use kr_wire::ids::NodeId;
 
-use super::set::BrokerSet;
-use crate::commands::config::{edits, get, key_value, set};
 use crate::commands::prelude::*;
+use crate::resource_configs::pairs::{edits, key_value};
+use crate::resource_configs::{get, set};
+use crate::selection::brokers::BrokerSet;
 
 const EXAMPLES: &str = "\
 Examples:

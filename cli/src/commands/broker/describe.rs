@@ -3,12 +3,13 @@
 use kr_client::Route;
 use kr_client::admin::{ClusterNode, LogDir};
 use kr_client::versions::NodeVersions;
+use kr_ops::cluster::load::{Load, loads};
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
-use super::list::{BrokerRow, Load, loads};
-use super::set::BrokerSet;
+use super::list::BrokerRow;
 use crate::commands::prelude::*;
+use crate::selection::brokers::BrokerSet;
 
 /// Arguments of `kr broker describe`.
 #[derive(Debug, Args)]

@@ -1,14 +1,12 @@
 //! `kr broker list`: lists brokers with their number of leaders and replicas. Includes fenced brokers if the cluster
 //! reports them.
 
-use std::collections::BTreeMap;
-
 use kr_client::admin::ClusterNode;
-use kr_client::cluster_view::Topic;
+use kr_ops::cluster::load::{Load, loads};
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::commands::unconfirmed;
+use crate::warnings::warn_without_controller;
 
 /// Arguments of `kr broker list`.
 #[derive(Debug, Args)]
@@ -16,38 +14,6 @@ pub struct ListArgs {
     /// Only show fenced brokers
     #[arg(long)]
     fenced: bool,
-}
-
-/// Number of leaders and replicas of a broker.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Load {
-    /// Partitions that it leads.
-    pub leaders: usize,
-    /// Partitions whose preferred leader it is.
-    pub preferred: usize,
-    /// Replicas on the broker.
-    pub replicas: usize,
-    /// Replicas that are not in sync.
-    pub out_of_sync: usize,
-}
-
-/// Counts the leaders and replicas of each broker.
-pub fn loads(topics: &[Topic]) -> BTreeMap<NodeId, Load> {
-    let mut loads: BTreeMap<NodeId, Load> = BTreeMap::new();
-    for partition in topics.iter().flat_map(|topic| &topic.partitions) {
-        if let Some(leader) = partition.leader {
-            loads.entry(leader).or_default().leaders += 1;
-        }
-        if let Some(first) = partition.replicas.first() {
-            loads.entry(*first).or_default().preferred += 1;
-        }
-        for replica in &partition.replicas {
-            let load = loads.entry(*replica).or_default();
-            load.replicas += 1;
-            load.out_of_sync += usize::from(!partition.isr.contains(replica));
-        }
-    }
-    loads
 }
 
 /// Broker with its replica and leader counts; also part of a description.
@@ -118,7 +84,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.fenced {
         rows.retain(|row| row.fenced == Some(true) || row.address.is_none());
     }
-    unconfirmed::warn_without_controller(&client, context).await;
+    warn_without_controller(&client, context).await;
     context.show(&Report::of(rows))
 }
 

@@ -5,10 +5,7 @@ mod config;
 mod describe;
 mod list;
 mod logger;
-pub mod set;
 mod unregister;
-
-pub use list::loads;
 
 use crate::commands::prelude::*;
 

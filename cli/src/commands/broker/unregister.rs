@@ -4,9 +4,9 @@
 //! is rejected.
 
 use kr_client::admin::Listing;
+use kr_ops::cluster::load::loads;
 use kr_wire::ids::NodeId;
 
-use super::list::loads;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr broker unregister`.

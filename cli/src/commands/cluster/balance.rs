@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kr_ops::cluster::load::loads;
 use kr_text::size::human_bytes;
 
-use crate::commands::broker::loads;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr cluster balance`.

@@ -1,10 +1,12 @@
 //! `kr cluster nodes`: lists brokers and controllers with their role in the quorum. Includes ghosts: controllers that
 //! are registered but gone, which block feature upgrades.
 
-use kr_client::admin::{Node, Nodes};
+use kr_client::admin::Node;
 use kr_kafka::features::METADATA_VERSION;
 
 use crate::commands::prelude::*;
+use crate::rows::feature_range::{FeatureRange, ranges};
+use crate::warnings::note_unknown_registrations;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -43,26 +45,6 @@ struct ClusterNodeRow {
     ghost: Option<bool>,
     /// Levels of features that it supports; null when it did not answer.
     features: Option<Vec<FeatureRange>>,
-}
-
-/// Levels of a feature that a node supports.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
-pub struct FeatureRange {
-    /// Name of the feature, such as `metadata.version`.
-    pub name: String,
-    /// The lowest level.
-    pub min: i16,
-    /// The highest level.
-    pub max: i16,
-}
-
-/// Returns the feature ranges that a node supports.
-pub fn ranges(node: &Node) -> Option<Vec<FeatureRange>> {
-    let range = |feature: &kr_client::versions::Feature| {
-        let (min, max) = feature.supported?;
-        Some(FeatureRange { name: feature.name.clone(), min, max })
-    };
-    Some(node.features.as_ref()?.iter().filter_map(range).collect())
 }
 
 impl ClusterNodeRow {
@@ -138,11 +120,4 @@ pub async fn run(args: &NodesArgs, context: &mut Context) -> Result<Exit, CliErr
             && (!args.ghosts || row.ghost == Some(true))
     });
     context.show(&Report::of(rows))
-}
-
-/// Prints a note if the registrations of controllers could not be read.
-pub fn note_unknown_registrations(nodes: &Nodes, context: &mut Context) {
-    if nodes.quorum.is_some() && !nodes.knows_controllers {
-        context.note("note: cannot reach the controllers, so lost controllers are not shown");
-    }
 }

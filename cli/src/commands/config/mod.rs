@@ -1,22 +1,13 @@
-//! `kr config`: configs of any resource. Also contains the implementation of `kr broker config`, `kr broker logger` and
-//! `kr client-metrics`.
-
-pub mod edit;
-pub mod entity;
-pub mod get;
-pub mod key_change;
-pub mod set;
-pub mod value;
-pub mod warnings;
-
-use std::collections::{BTreeMap, BTreeSet};
+//! `kr config`: configs of any resource.
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
+use kr_ops::config::entity::Entity;
 
-use super::names::read_properties;
 use crate::commands::prelude::*;
 use crate::config::property_file;
-use entity::Entity;
+use crate::input::read_properties;
+use crate::resource_configs::pairs::{edits, key_value};
+use crate::resource_configs::{get, set};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -82,36 +73,6 @@ pub struct UnsetArgs {
     keys: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,
-}
-
-/// Parses `KEY=VALUE`. The value may contain equals signs and may be empty.
-pub fn key_value(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
-    Ok((key.to_owned(), value.to_owned()))
-}
-
-/// Returns an error if a key is given twice with different values.
-pub fn refuse_conflicts<T: PartialEq>(pairs: &[(String, T)]) -> Result<(), CliError> {
-    let mut values = BTreeMap::new();
-    match pairs.iter().find(|(key, value)| values.insert(key, value).is_some_and(|other| other != value)) {
-        Some((key, _)) => Err(CliError::usage(format!("{key} is given twice with different values"))
-            .hint("give each key once; separate the items of a list with commas")),
-        None => Ok(()),
-    }
-}
-
-/// Converts pairs to edits of one kind, one per key.
-pub fn edits(
-    pairs: &[(String, String)],
-    op: impl Fn(String) -> ConfigOp,
-) -> Result<Vec<ConfigEdit>, CliError> {
-    refuse_conflicts(pairs)?;
-    let mut seen = BTreeSet::new();
-    let edit = |(key, value): &(String, String)| ConfigEdit {
-        name: key.clone(),
-        op: op(value::in_kafkas_unit(key, value)),
-    };
-    Ok(pairs.iter().filter(|(key, _)| seen.insert(key)).map(edit).collect())
 }
 
 /// Runs a subcommand of `kr config`.

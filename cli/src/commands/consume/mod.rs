@@ -1,7 +1,7 @@
 //! `kr consume` reads to the log end offsets at its start, or continues with `-F`. `kr tail` prints the last 10 records
 //! and follows.
 //!
-//! `-g` joins a group; offsets are committed only with `--commit`. [`window`] parses start and end positions,
+//! `-g` joins a group; offsets are committed only with `--commit`. [`crate::record_options::window`] parses start and end positions,
 //! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
 //! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
 //! [`decoding`] selects the schemas of keys and values. [`share`] supports share groups, whose records are acknowledged individually.
@@ -14,7 +14,6 @@ mod notices;
 mod partitions;
 mod run;
 pub mod share;
-pub mod window;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,22 +21,21 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::OffsetSpec;
 use kr_client::{Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, StartAt};
-use kr_records::log_position::{check_offset, may_be_time};
-use kr_wire::fetch::IsolationLevel;
-
-use super::produce::PartitionerArg;
-use super::record_schemas::{self, RecordSchemaArgs};
-use super::topic::partition_set::PartitionSet;
-use super::topic::select::TopicSelection;
-use crate::commands::prelude::*;
+use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
+use kr_records::log_position::{check_offset, may_be_time};
 use kr_records::output::{RecordOutput, RecordSelection};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
+use kr_wire::fetch::IsolationLevel;
 
+use crate::commands::prelude::*;
+use crate::record_options::partitioner::PartitionerArg;
+use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
+use crate::record_options::window::{self, Until, Window};
+use crate::selection::topics::TopicSelection;
 use partitions::{PartitionSelection, SizedTopic};
 use run::{EndReason, Run};
-use window::{Until, Window, WindowError};
 
 /// Number of records that `kr tail` prints first.
 const TAIL: usize = 10;
@@ -139,10 +137,10 @@ pub struct ConsumeArgs {
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     pub(super) rate: Option<Rate>,
     /// Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
-    #[arg(long, help_heading = record_schemas::HEADING)]
+    #[arg(long, help_heading = HEADING)]
     pub(super) decode: bool,
     /// Print the stored bytes, also at a terminal
-    #[arg(long, alias = "no-decode", help_heading = record_schemas::HEADING)]
+    #[arg(long, alias = "no-decode", help_heading = HEADING)]
     #[arg(conflicts_with_all = ["decode", "value_schema", "key_schema", "json_style"])]
     pub(super) raw: bool,
     #[command(flatten)]
@@ -461,11 +459,4 @@ async fn readable_topics(
         }
     }
     Ok(readable)
-}
-
-impl From<WindowError> for CliError {
-    fn from(error: WindowError) -> Self {
-        let hint = error.hint();
-        hint.into_iter().fold(CliError::usage(error.to_string()), CliError::hint)
-    }
 }

@@ -9,8 +9,8 @@ use kr_client::{Consumer, ReadPlan, StartAt, StopBefore};
 use kr_wire::ids::{Offset, PartitionId};
 
 use super::ConsumeArgs;
-use super::window::{Until, Window};
 use crate::commands::prelude::*;
+use crate::record_options::window::{Until, Window};
 
 /// Name of a topic with its number of partitions.
 pub type SizedTopic = (Arc<str>, usize);

@@ -2,8 +2,9 @@
 
 use kr_client::admin::Node;
 
-use crate::commands::cluster::nodes::{FeatureRange, note_unknown_registrations, ranges};
 use crate::commands::prelude::*;
+use crate::rows::feature_range::{FeatureRange, ranges};
+use crate::warnings::note_unknown_registrations;
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct ControllerRow {

@@ -9,15 +9,15 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse};
 use kr_client::{Address, BatchFacts, Client, ConsumedRecord, StartAt};
+use kr_records::decode as record_decode;
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
 use super::DecodeArgs;
-use crate::commands::consume::window::{self, Until, Window};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use kr_records::decode as record_decode;
+use crate::record_options::window::{self, Until, Window};
 
 /// Name of the log as a topic.
 pub(super) const TOPIC: &str = "__cluster_metadata";
@@ -50,7 +50,7 @@ struct OffsetBounds {
 }
 
 /// Runs `kr decode __cluster_metadata`.
-pub(super) async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.partitions.iter().any(|partitions| partitions.first_from(1).is_some()) {
         return Err(CliError::usage(format!("{TOPIC} has only partition 0")));
     }

@@ -1,11 +1,13 @@
 //! `kr decode`: prints the decoded records of Kafka's internal topics.
+//!
+//! [`metadata`] reads the metadata log. For the other topics, the command is dispatched as `kr consume --decode`.
 
-mod metadata;
+pub(super) mod metadata;
 
-use super::consume::{self, ConsumeArgs};
-use super::topic::partition_set::PartitionSet;
-use crate::commands::prelude::*;
+use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::decode::TOPICS;
+
+use crate::commands::prelude::*;
 
 /// Arguments of `kr decode`.
 #[derive(Debug, Args)]
@@ -15,28 +17,28 @@ pub struct DecodeArgs {
     ///
     /// __cluster_metadata is read from the active controller and needs the permission CLUSTER_ACTION on the cluster.
     #[arg(value_name = "TOPIC")]
-    topic: String,
+    pub(super) topic: String,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
-    partitions: Vec<PartitionSet>,
+    pub(super) partitions: Vec<PartitionSet>,
     /// Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     #[arg(short = 'o', long = "offset", value_name = "POSITION", allow_hyphen_values = true)]
-    offset: Option<String>,
+    pub(super) offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
-    until: Option<String>,
+    pub(super) until: Option<String>,
     /// Only print the last N records of all partitions together, by timestamp
     #[arg(long, value_name = "N", conflicts_with = "offset")]
-    tail: Option<usize>,
+    pub(super) tail: Option<usize>,
     /// Stop after N records
     #[arg(short = 'n', long = "limit", value_name = "N")]
-    count: Option<u64>,
+    pub(super) count: Option<u64>,
     /// Keep running and print new records as they arrive
     #[arg(short = 'F', long)]
-    follow: bool,
+    pub(super) follow: bool,
     /// Print one JSON object per line
     #[arg(short = 'J', long = "json")]
-    json: bool,
+    pub(super) json: bool,
 }
 
 const AFTER_HELP: &str = "\
@@ -47,27 +49,19 @@ Examples:
   kr decode __cluster_metadata -o -1h
   kr decode __cluster_metadata --bootstrap-controller localhost:9093 -F -J";
 
-/// Runs `kr decode`.
-pub async fn run(args: DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
-    if args.topic == metadata::TOPIC {
-        return metadata::run(&args, context).await;
+impl DecodeArgs {
+    /// Returns true if the topic is the metadata log, which consumers cannot read.
+    pub(super) fn is_metadata_log(&self) -> bool {
+        self.topic == metadata::TOPIC
     }
-    if !TOPICS.contains(&args.topic.as_str()) {
+
+    /// Returns an error unless the topic is one of the internal topics that consumers can read.
+    pub(super) fn check_topic(&self) -> Result<(), CliError> {
+        if TOPICS.contains(&self.topic.as_str()) {
+            return Ok(());
+        }
         let known = TOPICS.join(", ");
-        return Err(CliError::usage(format!("\"{}\" is not an internal topic of Kafka", args.topic))
-            .hint(format!("use one of {known}; read other topics with `kr consume`")));
+        Err(CliError::usage(format!("\"{}\" is not an internal topic of Kafka", self.topic))
+            .hint(format!("use one of {known}; read other topics with `kr consume`")))
     }
-    let args = ConsumeArgs {
-        names: vec![args.topic],
-        partitions: args.partitions,
-        offset: args.offset,
-        until: args.until,
-        tail: args.tail,
-        count: args.count,
-        follow: args.follow,
-        json: args.json,
-        decode: true,
-        ..ConsumeArgs::default()
-    };
-    consume::run(args, context).await
 }

@@ -4,10 +4,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use kr_kafka::acl::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, for_next_run, minimized};
+use kr_ops::acl::principal;
 
 use super::clusters::{WhichArgs, existing};
-use crate::commands::acl::{AclRow, principal};
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -37,7 +38,7 @@ pub struct AclsArgs {
     reset: bool,
 }
 
-published_as! { AclRow:
+published_as! { AclRow, AclRow::table:
     /// An ACL that a client needed.
     LearnedAcl = "kr.dev.acls/v1", "dev acls", "no client has needed an ACL; super users need none";
 }

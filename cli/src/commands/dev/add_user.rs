@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use kr_devcluster::{NodeView, SecureMode, add_user, is_valid_name};
 
-use super::clusters::{WhichArgs, existing, name_option, ready_timeout, remote_error, running, up_error};
+use super::clusters::{WhichArgs, existing, name_option, ready_timeout, remote_error, running};
 use crate::commands::prelude::*;
+use crate::dev_clusters::up_error;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -11,17 +11,19 @@ use kr_devcluster::{
     ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name, requires_login,
 };
 use kr_kafka::scram::ScramMechanism;
+use kr_ops::apply::passwords::{Passwords, users_of};
+use kr_ops::apply::positions::{at, located};
+use kr_ops::apply::{review, send};
+use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
 use kr_ops::manifest::{Loaded, Manifest, Object, password_variable};
 
-use super::clusters::{cluster_directory, existing, remote, up_error};
+use super::clusters::{existing, remote};
 use super::down::wait_until_gone;
 use super::test_data;
-use crate::commands::apply::files::{at, load, located};
-use crate::commands::apply::passwords::{self, Passwords};
-use crate::commands::apply::{review, send};
-use crate::commands::export::cluster_state::read_to_compare;
+use crate::cluster_files::{load, passwords};
 use crate::commands::prelude::*;
+use crate::dev_clusters::{cluster_directory, up_error};
 use crate::signals::Signals;
 
 /// Cluster files of a new or running cluster.
@@ -170,7 +172,7 @@ impl ClusterFiles {
         dir: &ClusterDir,
         state: &State,
     ) -> Result<(), CliError> {
-        for user in passwords::users_of(changes) {
+        for user in users_of(changes) {
             let mut password = self.passwords.remove(user);
             if state.secure.is_some() && is_valid_name(user) {
                 let stored =

@@ -1,13 +1,13 @@
 //! Finds the clusters of `kr dev`: their names, directories and supervisors, and the errors of both.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
-use kr_devcluster::{ClusterDir, RUN_VARIABLE, Remote, RemoteError, State, UpError, is_valid_name};
+use kr_devcluster::{ClusterDir, Remote, RemoteError, State};
 
 use super::selection::{cluster_of_context, clusters_at, selected_cluster};
 use crate::commands::prelude::*;
-use crate::config::{Config, ValueSource, forget_dev_context};
+use crate::config::{Config, ValueSource};
+use crate::dev_clusters::cluster_directory;
 use crate::signals::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
@@ -69,24 +69,6 @@ impl WhichArgs {
     }
 }
 
-/// Returns the directory of all clusters: `$KR_DATA_DIR`, or the user's data directory.
-pub(super) fn root(context: &Context) -> Result<PathBuf, CliError> {
-    let dir = context.environment.clusters_dir().ok_or_else(|| {
-        CliError::new(Kind::Config, "cannot find the data directory: neither $KR_DATA_DIR nor $HOME is set")
-    })?;
-    std::path::absolute(&dir).map_err(|error| {
-        CliError::new(Kind::Config, format!("{} is not a valid path", dir.display())).caused_by(error)
-    })
-}
-
-/// Returns the directory of a cluster, which may not exist.
-pub(super) fn cluster_directory(context: &Context, name: &str) -> Result<ClusterDir, CliError> {
-    if !is_valid_name(name) {
-        return Err(CliError::usage(format!("\"{name}\" is not a valid cluster name")));
-    }
-    Ok(ClusterDir::of(&root(context)?, name))
-}
-
 /// Returns the directory and state of an existing cluster.
 pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, State), CliError> {
     let cluster_dir = cluster_directory(context, name)?;
@@ -98,11 +80,6 @@ pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, Sta
             Err(CliError::failed(format!("cannot read the state of cluster \"{name}\"")).caused_by(error))
         }
     }
-}
-
-/// Returns the supervisor of a cluster, which need not be running.
-pub fn supervisor(context: &Context, name: &str) -> Option<Remote> {
-    cluster_directory(context, name).ok().map(|cluster_dir| Remote::new(cluster_dir.control_socket()))
 }
 
 /// Returns the running cluster with this name.
@@ -130,16 +107,6 @@ pub(super) fn name_option(name: &str) -> String {
     if name == DEFAULT { String::new() } else { format!(" --name {name}") }
 }
 
-/// Removes ephemeral clusters whose process was killed, and their contexts.
-pub(super) async fn remove_leftovers(context: &Context) -> Result<(), CliError> {
-    let own_run = context.environment.var(RUN_VARIABLE);
-    for name in kr_devcluster::remove_leftovers(&root(context)?, own_run).await {
-        // This fails only if the configuration is invalid, and then no context was created either.
-        let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &name);
-    }
-    Ok(())
-}
-
 /// Registers the signal handlers, so that signals cause a clean shutdown.
 pub(super) fn take_signals() -> Result<Signals, CliError> {
     Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))
@@ -155,17 +122,6 @@ pub(super) fn remote_error(error: RemoteError) -> CliError {
         RemoteError::Refused { hint, .. } => hint.clone(),
         _ => None,
     };
-    let error = CliError::new(kind, error.to_string());
-    hint.into_iter().fold(error, CliError::hint)
-}
-
-pub fn up_error(error: UpError) -> CliError {
-    let kind = match &error {
-        UpError::Plan(_) => Kind::Usage,
-        UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
-        _ => Kind::Failed,
-    };
-    let hint = error.hint();
     let error = CliError::new(kind, error.to_string());
     hint.into_iter().fold(error, CliError::hint)
 }

@@ -16,12 +16,13 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
-use super::clusters::{cluster_directory, remove_leftovers, root, take_signals, up_error};
+use super::clusters::take_signals;
 use super::foreground::StatusLine;
 use super::launch::{Launch, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
+use crate::dev_clusters::{cluster_directory, remove_leftovers, root, up_error};
 use crate::error::{CliError, Exit};
 use crate::output::json;
 

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError, registry_variables};
 use kr_text::shell::quoted;
 
-use super::clusters::{NAME_VARIABLE, WhichArgs, existing, name_option, up_error};
+use super::clusters::{NAME_VARIABLE, WhichArgs, existing, name_option};
 use crate::commands::prelude::*;
+use crate::dev_clusters::up_error;
 
 /// Variable with options for the JVM of Kafka's tools.
 const JAVA_OPTIONS: &str = "KAFKA_OPTS";

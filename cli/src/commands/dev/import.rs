@@ -7,13 +7,14 @@ use kr_devcluster::Spec;
 use kr_interchange::Import;
 use kr_text::duration::parse_duration;
 
-use super::clusters::{NameArgs, remove_leftovers, root};
+use super::clusters::NameArgs;
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property, warn_of_visible_secrets};
 use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_properties};
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
+use crate::dev_clusters::{remove_leftovers, root};
 
 const EXAMPLES: &str = "\
 Examples:

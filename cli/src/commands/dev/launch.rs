@@ -7,12 +7,13 @@ use kr_devcluster::{Cluster, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, 
 use kr_interchange::{InterchangeError, Snapshots};
 use serde::Deserialize;
 
-use super::clusters::{cluster_directory, name_option, remote_error, root, up_error};
+use super::clusters::{name_option, remote_error};
 use super::foreground::{StatusLine, wait_until_stopped};
 use super::ready::ReadyCluster;
 use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
+use crate::dev_clusters::{cluster_directory, root, up_error};
 use crate::signals::Signals;
 
 /// Maximum time for the replicas of a cluster from a snapshot to get in sync before it counts as ready.

@@ -2,8 +2,8 @@
 
 use kr_devcluster::ClusterDir;
 
-use super::clusters::root;
 use crate::commands::prelude::*;
+use crate::dev_clusters::root;
 
 /// A cluster of this user.
 #[derive(Debug, Serialize, JsonSchema)]

@@ -6,9 +6,9 @@ use std::time::Duration;
 use kr_devcluster::{LogLine, LogReader, SUPERVISOR, node_log};
 
 use super::clusters::{WhichArgs, existing};
-use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
+use crate::selection::brokers::BrokerSet;
 
 /// Interval between checks for new lines.
 const POLL: Duration = Duration::from_millis(100);

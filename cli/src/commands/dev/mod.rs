@@ -44,18 +44,15 @@ mod trace_text;
 mod transfer;
 mod up;
 
-use std::path::PathBuf;
-
 use kr_devcluster::{Action, DiskFault};
 
+use self::shape_args::ShapeArgs;
 use crate::commands::prelude::*;
-
+use crate::dev_clusters::ClusterFromMetadata;
 use clusters::NameArgs;
-pub use clusters::{supervisor, up_error};
-pub use global_options::{refuse_unused_options, unused_options};
 use process::{FaultArgs, NodesArgs};
-pub use run::start_temporary;
-pub use shape_args::{RolesArg, ShapeArgs};
+
+pub use global_options::{refuse_unused_options, unused_options};
 
 /// Verbs of `kr dev`.
 #[derive(Debug, Subcommand)]
@@ -144,21 +141,7 @@ Examples:
     Supervise(NameArgs),
 }
 
-/// A new cluster that begins with the metadata of a file.
-pub struct ClusterFromMetadata {
-    /// Its name. An earlier cluster of this name is replaced.
-    pub name: String,
-    /// Port of the first broker.
-    pub port: Option<u16>,
-    /// True if it runs in the background.
-    pub detach: bool,
-    /// The metadata snapshot.
-    pub metadata: PathBuf,
-    /// Id of the cluster that the snapshot comes from.
-    pub cluster_id: Option<String>,
-}
-
-/// Starts such a cluster as `kr dev up` does.
+/// Starts a cluster from a metadata snapshot, as `kr dev up` does.
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
     let args = up::UpArgs {
         name: NameArgs { name: Some(seeded.name) },

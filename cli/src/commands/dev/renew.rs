@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use kr_devcluster::{SecurityDir, renew_certificate};
 
-use super::clusters::{WhichArgs, existing, name_option, ready_timeout, remote_error, running, up_error};
+use super::clusters::{WhichArgs, existing, name_option, ready_timeout, remote_error, running};
 use super::security_args::{DefectArg, warn_of_wrong_certificate};
 use crate::commands::prelude::*;
+use crate::dev_clusters::up_error;
 
 const EXAMPLES: &str = "\
 Examples:

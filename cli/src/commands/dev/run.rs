@@ -9,13 +9,13 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use clap::Args;
-use kr_devcluster::{Cluster, ClusterDir, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, up};
+use kr_devcluster::{Cluster, ClusterDir, End, RUN_VARIABLE, Spec};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
 use super::chaos::{self, ChaosArgs, ChaosRun};
 use super::cluster_file::{ClusterFiles, FileArgs};
-use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
+use super::clusters::ready_timeout;
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
 use super::launch::{start_from_snapshot, wait_until_ready};
@@ -24,6 +24,7 @@ use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
+use crate::dev_clusters::{NAME_SUFFIX, remove_leftovers, root, start_temporary, temporary_name};
 use crate::error::{CliError, Exit, report};
 use crate::signals::{CommandSignals, Received};
 
@@ -61,7 +62,7 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
-    let cluster = start_temporary(&args.shape, context).await?;
+    let cluster = start(&args.shape, context).await?;
     args.shape.note_settings(&cluster.state(), context);
     warn_of_access(&cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
@@ -86,28 +87,17 @@ fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
     }
 }
 
-/// Starts a cluster for this process under an unused name. The process id alone is not unique, because containers with
-/// a shared data directory may have the same ids. The caller ends it with [`Cluster::crash`]; if the process is killed
-/// before, the next one deletes the data.
-pub async fn start_temporary(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
+/// Starts the temporary cluster, which is new or a copy of a snapshot.
+async fn start(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
+    let mut name = temporary_name();
+    let Some(snapshot) = &shape.snapshot else { return start_temporary(shape.spec(&name), context).await };
     remove_leftovers(context).await?;
     let root = root(context)?;
-    let mut name = format!("{RUN_PREFIX}{}", std::process::id());
-    loop {
-        let spec = Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) };
-        if let Some(snapshot) = &shape.snapshot {
-            if !ClusterDir::of(&root, &name).dir().exists() {
-                return start_from_snapshot(snapshot, &spec, context).await;
-            }
-            name.push_str("-2");
-            continue;
-        }
-        match up(&root, &spec).await {
-            Ok(Up::Started(cluster)) => return Ok(cluster),
-            Ok(Up::Running(_)) | Err(UpError::Running(_)) => name.push_str("-2"),
-            Err(error) => return Err(up_error(error)),
-        }
+    while ClusterDir::of(&root, &name).dir().exists() {
+        name.push_str(NAME_SUFFIX);
     }
+    start_from_snapshot(snapshot, &Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) }, context)
+        .await
 }
 
 async fn with_cluster(

@@ -3,10 +3,10 @@
 use kr_client::options::Address;
 use kr_devcluster::{ClusterDir, State, is_localhost};
 
-use super::clusters::{cluster_directory, root};
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::ChosenContext;
+use crate::dev_clusters::{cluster_directory, root};
 
 const LIST_HINT: &str = "list local clusters with `kr dev list`";
 

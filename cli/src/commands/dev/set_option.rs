@@ -5,8 +5,8 @@ use std::path::Path;
 use std::str::FromStr;
 
 use kr_client::options::secret::is_secret_name;
+use kr_ops::manifest::config_value::in_kafkas_unit;
 
-use crate::commands::config::value::in_kafkas_unit;
 use crate::config::paths::PathBase;
 use crate::config::secrets::{SecretResolver, is_literal};
 use crate::context::Context;

@@ -8,7 +8,7 @@ use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
-use super::clusters::{NameArgs, WhichArgs, cluster_directory, existing, remote, remote_error, root};
+use super::clusters::{NameArgs, WhichArgs, existing, remote, remote_error};
 use super::down::wait_until_gone;
 use super::shape_args::ShapeArgs;
 use super::transfer::{interchange_error, with_progress};
@@ -16,6 +16,7 @@ use super::up::{self, UpArgs};
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
 use crate::confirm::{Question, confirm};
+use crate::dev_clusters::{cluster_directory, root};
 
 /// Maximum time to look for groups with members before a snapshot.
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);

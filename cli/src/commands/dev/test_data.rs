@@ -6,18 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 
-use clap::FromArgMatches;
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
+use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
+use kr_ops::topic::measure::all_partitions;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use crate::args::GlobalArgs;
 use crate::ask::Terminal;
-use crate::commands::apply::files::{at, file_error};
 use crate::commands::prelude::*;
-use crate::commands::produce::{self, ProduceArgs};
-use crate::commands::topic::measure::all_partitions;
 use crate::io::{CapturedOutput, Io};
 
 /// Fails if a record file cannot be opened.
@@ -102,15 +100,13 @@ async fn resolve(
 
 /// Runs `kr produce` in this process, with output of its own.
 async fn write_records(client: &Client, records: &RecordFile, context: &mut Context) -> Result<(), CliError> {
-    let mut words: Vec<OsString> = vec!["produce".into()];
+    let mut words: Vec<OsString> = vec!["kr".into(), "produce".into()];
     words.extend(records.is_json.then(|| OsString::from("--json")));
     words.extend(
         records.key_delimiter.as_ref().map(|delimiter| OsString::from(format!("--key-delim={delimiter}"))),
     );
     words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
-    let matches = ProduceArgs::augment_args(clap::Command::new("produce")).try_get_matches_from(words);
-    let args = matches.and_then(|matches| ProduceArgs::from_arg_matches(&matches));
-    let args = args.map_err(|error| CliError::internal("cannot write the records").caused_by(error))?;
+
     let messages = CapturedOutput::default();
     let io = Io {
         stdin: None,
@@ -123,13 +119,14 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
         measure: || None,
     };
     let global = GlobalArgs { quiet: true, ..GlobalArgs::default() };
-    let mut inner = Context::new(global, context.config.clone(), context.environment.clone(), io);
+    let mut inner =
+        Context::new(context.program, global, context.config.clone(), context.environment.clone(), io);
     // The current context may be that of another cluster.
     inner.config.safety.read_only = false;
     inner.known_options = Some(client.options().clone());
     // `kr dev` handles signals itself.
     crate::signals::stop_handling();
-    let outcome = Box::pin(produce::run(args, &mut inner)).await;
+    let outcome = (context.program.run_nested)(words, &mut inner).await;
     messages.text().lines().for_each(|line| context.warn(line));
     match outcome? {
         Exit::DONE => Ok(()),

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use kr_interchange::{InterchangeError, Transfer};
 
-use super::clusters::{take_signals, up_error};
+use super::clusters::take_signals;
 use crate::commands::prelude::*;
+use crate::dev_clusters::up_error;
 use crate::progress::Progress;
 
 /// Interval between two updates of the progress.

@@ -7,9 +7,7 @@ use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State};
 use kr_text::duration::parse_duration;
 
 use super::cluster_file::FileArgs;
-use super::clusters::{
-    NameArgs, READY_TIMEOUT, existing, ready_timeout, remove_leftovers, running, take_signals, up_error,
-};
+use super::clusters::{NameArgs, READY_TIMEOUT, existing, ready_timeout, running, take_signals};
 use super::detach;
 use super::foreground::StatusLine;
 use super::launch::{Launch, serve, start};
@@ -21,6 +19,7 @@ use super::shape_args::ShapeArgs;
 use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
 use crate::config::register_dev_context;
+use crate::dev_clusters::{remove_leftovers, up_error};
 use crate::output::json;
 
 /// Arguments of `kr dev up`.

@@ -1,13 +1,15 @@
 //! `kr diff FILE`: compares cluster files with the selected cluster. The differences are the changes of
 //! `kr apply --prune`, and those that it cannot make.
 
+use kr_ops::apply::{note_omissions, review};
+use kr_ops::cluster_state::read_to_compare;
+use kr_ops::diff::ClusterDifference;
+use kr_ops::diff::compared_cluster::Section;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, plan};
 use kr_ops::observer::warn_each;
 
-use super::{DiffArgs, DifferenceRow, Section};
-use crate::commands::apply::files::load_sections;
-use crate::commands::apply::{note_omissions, review};
-use crate::commands::export::cluster_state::read_to_compare;
+use super::DiffArgs;
+use crate::cluster_files::load_sections;
 use crate::commands::prelude::*;
 
 /// Returns the differences, and the parts that could not be compared.
@@ -15,7 +17,7 @@ pub(super) async fn compare(
     paths: &[&str],
     args: &DiffArgs,
     context: &mut Context,
-) -> Result<Report<DifferenceRow>, CliError> {
+) -> Result<Report<ClusterDifference>, CliError> {
     let foreign = args.section.iter().find(|section| matches!(section, Section::Groups | Section::Features));
     if let Some(option) = foreign.map(|section| format!("--section {}", section.name())) {
         return Err(CliError::usage(format!("{option} applies only to two clusters")));
@@ -44,10 +46,11 @@ pub(super) async fn compare(
             false => (object.section().name(), object.name()),
         };
         let (left, right) = ("cluster".to_owned(), "file".to_owned());
-        DifferenceRow { section, name, key, left, left_value: before, right, right_value: after }
+        ClusterDifference { section, name, key, left, left_value: before, right, right_value: after }
     };
     // As in `kr apply`, topics include their configs.
-    let is_shown =
-        |row: &DifferenceRow| is_selected(row.section) || row.section == "configs" && is_selected("topics");
+    let is_shown = |row: &ClusterDifference| {
+        is_selected(row.section) || row.section == "configs" && is_selected("topics")
+    };
     Ok(Report { items: changes.into_iter().map(row).filter(is_shown).collect(), failures, applied: None })
 }

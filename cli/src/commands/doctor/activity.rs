@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use kr_client::health::{BlockingTransaction, StuckRebalance, is_rebalancing};
+use kr_ops::config::throttle_keys::{RATES, REPLICAS};
 use kr_text::count::counted;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
-use crate::commands::reassign::throttle::{RATES, REPLICAS};
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[

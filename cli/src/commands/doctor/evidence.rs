@@ -14,15 +14,15 @@ use kr_client::health::{
 };
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
+use kr_ops::cluster::unconfirmed::{self, no_answer_within};
 use kr_ops::error::Kind;
-use kr_ops::report::Failure;
+use kr_ops::report::{Failure, hidden_failure};
+use kr_ops::topic::health::led_by_answering;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::gaps::{Data, Gaps};
-use crate::commands::topic::health::{hidden_failure, led_by_answering};
-use crate::commands::unconfirmed::{self, no_answer_within};
 use crate::error::CliError;
 
 /// Maximum time to wait for nodes that may be down.

@@ -1,16 +1,11 @@
 //! `kr export`: prints the topics, ACLs, quotas and users of a cluster as a cluster file.
 //!
-//! The file declares as its scope what was asked for. A section that is incomplete gets no scope, so that applying the
-//! file never prunes what its author could not see.
+//! The file declares as its scope what was asked for.
 
-pub mod cluster_state;
+use kr_ops::export::{Export, read};
+use kr_ops::manifest::{Scope, Section, Selector, write};
 
-use kr_client::admin::Listing;
-use kr_ops::manifest::config_value::is_throttle;
-use kr_ops::manifest::{Manifest, Object, Scope, Section, Selector, write};
-
-use self::cluster_state::ClusterRead;
-use crate::commands::apply::files::SectionArgs;
+use crate::cluster_files::SectionArgs;
 use crate::commands::prelude::*;
 use crate::output::json;
 
@@ -76,17 +71,6 @@ impl ExportArgs {
     }
 }
 
-/// Content of a cluster for a file.
-#[derive(Debug)]
-struct Export {
-    /// Objects with their scope.
-    manifest: Manifest,
-    /// Descriptions of what is missing, for the head of the file.
-    comments: Vec<String>,
-    /// Parts that could not be read.
-    failures: Vec<Failure>,
-}
-
 /// Runs `kr export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.schema {
@@ -115,47 +99,4 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let items = if is_empty { Vec::new() } else { vec![()] };
     Ok(Exit::of(&Report { items, failures, applied: None }))
-}
-
-/// Reads the objects in a scope.
-async fn read(client: &Client, scope: Scope) -> Export {
-    let sections: Vec<Section> = scope.included.keys().copied().collect();
-    let needs_configs = |name: &str| scope.may_prune(&Object::Topic(name.to_owned()));
-    let ClusterRead { mut content, failures, unsupported } =
-        ClusterRead::of(client, &sections, needs_configs).await;
-    content.retain(|object| scope.may_prune(object));
-    content.scope = scope;
-    let mut comments = Vec::new();
-    for (section, failure) in
-        unsupported.iter().chain(&failures).filter(|(section, _)| !content.has(*section))
-    {
-        comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
-    }
-    for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
-        content.remove(section);
-    }
-    if content.has(Section::Topics)
-        && let Some(hidden) = client.hidden(Listing::Topics).await
-    {
-        comments.push(format!("Topics have no scope, because {hidden}"));
-        content.scope.included.remove(&Section::Topics);
-    }
-    let mut without_configs = 0;
-    for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
-        topic.assignment.clear();
-        topic.configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
-        without_configs += usize::from(topic.configs.is_none());
-    }
-    if without_configs > 0 {
-        comments.push(format!("The configs of {} could not be read.", counted(without_configs, "topic")));
-    }
-    if content.users.as_ref().is_some_and(|users| !users.is_empty()) {
-        comments
-            .push("Passwords cannot be exported. A new user gets the one in $KR_PASSWORD_<NAME>.".to_owned());
-    }
-    Export {
-        manifest: content,
-        comments,
-        failures: failures.into_iter().map(|(_, failure)| failure).collect(),
-    }
 }

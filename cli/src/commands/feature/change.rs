@@ -10,8 +10,8 @@ use kr_kafka::features::{
 };
 
 use super::{feature_level, format_level, release};
-use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
+use crate::resource_configs::pairs::refuse_conflicts;
 
 /// Which levels.
 #[derive(Debug, Args)]

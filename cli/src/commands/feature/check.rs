@@ -5,8 +5,8 @@ use kr_client::admin::Node;
 use kr_kafka::features::METADATA_VERSION;
 
 use super::{format_level, release};
-use crate::commands::cluster::nodes::note_unknown_registrations;
 use crate::commands::prelude::*;
+use crate::warnings::note_unknown_registrations;
 
 /// Arguments of `kr feature check`.
 #[derive(Debug, Args)]

@@ -2,11 +2,11 @@
 //! 4.0). Classic groups have none, because their members define these settings.
 
 use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigTarget};
+use kr_ops::config::key_change::KeyChange;
 
-use crate::commands::config::edit::{self, ConfigChangeRow};
-use crate::commands::config::key_change::KeyChange;
-use crate::commands::config::{edits, key_value};
 use crate::commands::prelude::*;
+use crate::resource_configs::edit::{self, ConfigChangeRow};
+use crate::resource_configs::pairs::{edits, key_value};
 
 /// Verbs of `kr group config`.
 #[derive(Debug, Subcommand)]

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::CommittedOffset;
+use kr_ops::group::changeable;
+use kr_ops::group::reset::changes::{self, RequestedPositions};
+use kr_ops::group::reset::plan::RequestedPosition;
+use kr_ops::group::reset::positions::offsets_of_other;
+use kr_ops::group::topics::{self, TopicChoice};
 use kr_text::duration::parse_duration;
 
-use super::changeable;
 use super::reset::apply::{self, Words};
-use super::reset::changes::{self, RequestedPositions};
 use super::reset::offset_change::CloneRow;
-use super::reset::offsets_of_other;
-use super::reset::plan::RequestedPosition;
-use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

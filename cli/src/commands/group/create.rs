@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::GroupType;
+use kr_ops::group::changeable;
+use kr_ops::group::reset::changes::{self, RequestedPositions};
+use kr_ops::group::topics::{self, TopicChoice};
 
-use super::changeable;
 use super::reset::apply::{self, Words};
-use super::reset::changes::{self, RequestedPositions};
 use super::reset::offset_change::CreateRow;
 use super::reset::{check_position, positions_for_target};
-use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

@@ -7,10 +7,11 @@ use kr_client::admin::{AclOperation, GroupType, Listing, Offsets};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
 use kr_ops::denied;
+use kr_ops::group::changeable;
+use kr_ops::group::reset::changes;
+use kr_ops::group::reset::commit::{combine_undo_data, offset_before};
 use kr_text::duration::parse_duration;
 
-use super::changeable;
-use super::reset::{apply, changes};
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 
@@ -128,10 +129,9 @@ fn plan(rows: &[GroupDeleteRow]) -> Plan<'static> {
 fn undo_data(rows: &[GroupDeleteRow], offsets: &BTreeMap<String, Offsets>) -> Option<UndoData> {
     let back = |row: &GroupDeleteRow| {
         let offsets = offsets.get(&row.group).filter(|_| row.group_type != GroupType::Share.name())?;
-        let before = offsets
-            .iter()
-            .map(|(partition, committed)| apply::offset_before(partition, Some(committed), None));
+        let before =
+            offsets.iter().map(|(partition, committed)| offset_before(partition, Some(committed), None));
         Some((row.group.clone(), before.collect()))
     };
-    apply::combine_undo_data(rows.iter().filter_map(back).collect())
+    combine_undo_data(rows.iter().filter_map(back).collect())
 }

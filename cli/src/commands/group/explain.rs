@@ -11,18 +11,18 @@ use kr_client::health::{
     GroupEvidence, GroupFinding, GroupObservation, RecordLookup, needs_third_observation,
 };
 use kr_client::{Client, Error};
+use kr_ops::cluster::unconfirmed;
 use kr_ops::report::{Failure, Report, successes};
 use kr_text::duration::parse_duration;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::positions::LagFields;
 use super::select::GroupSelection;
-use crate::commands::unconfirmed;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::{Item, Page};
+use crate::rows::lag::LagFields;
 use crate::schemas::published;
 
 const EXAMPLES: &str = "\

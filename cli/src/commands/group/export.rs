@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{Offsets, TopicPartition};
+use kr_ops::group::topics::{self, TopicChoice};
 use kr_text::spreadsheet::is_formula;
 
 use super::offsets_file;
 use super::select::GroupSelection;
-use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::output::escape::escape;

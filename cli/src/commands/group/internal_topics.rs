@@ -1,17 +1,14 @@
 //! `kr group internal-topics delete`: deletes the changelog and repartition topics of a Kafka Streams application.
-//!
-//! Groups with the streams protocol (KIP-1071) report their internal topics. For classic groups, they are recognized by
-//! their names, which Kafka Streams derives from the application id. This is also the group id.
 
 use std::collections::BTreeSet;
 
-use kr_client::ErrorCode;
-use kr_client::admin::{GroupDescription, Subtopology};
+use kr_ops::group::changeable;
+use kr_ops::group::internal_topics::internal_topics;
 
-use super::changeable;
-use crate::commands::names::GroupNames;
 use crate::commands::prelude::*;
-use crate::commands::topic::delete;
+use crate::selection::names::GroupNames;
+use crate::selection::topics::TopicSelection;
+use crate::topic_deletion::{self, TopicDeletion};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -65,67 +62,7 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
     if found.is_empty() {
         return Err(CliError::failed(format!("found no internal topics of {}", groups.join(", "))));
     }
-    let deletion = delete::DeleteArgs::of(found.into_iter().collect(), args.change);
-    Box::pin(delete::run(&deletion, context)).await
-}
-
-/// Returns the existing internal topics of a group.
-async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>, CliError> {
-    let reported = match client.describe_group(group).await {
-        Ok(GroupDescription { topology, .. }) => topology,
-        // The offsets may have expired while the topics still exist.
-        Err(error) if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => None,
-        Err(error) => return Err(error.into()),
-    };
-    let made =
-        |part: &Subtopology| [part.changelog_topics.clone(), part.repartition_source_topics.clone()].concat();
-    let reported: Option<BTreeSet<String>> =
-        reported.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
-    // The topics of an application `shop-v2` look like those of `shop`.
-    let prefix = format!("{group}-");
-    let (mut others, _) = client.list_groups().await?;
-    others.retain(|other| other.id.starts_with(&prefix));
-    let is_internal = |name: &str| match &reported {
-        Some(reported) => reported.contains(name),
-        None => {
-            has_internal_name(group, name) && !others.iter().any(|other| has_internal_name(&other.id, name))
-        }
-    };
-    let topics = client.list_topics().await?.into_iter().map(|topic| topic.name);
-    Ok(topics.filter(|name| is_internal(name)).collect())
-}
-
-/// Returns true if the name consists of the application id and a suffix that Kafka Streams uses.
-fn has_internal_name(application: &str, topic: &str) -> bool {
-    let rest = topic.strip_prefix(application).and_then(|rest| rest.strip_prefix('-'));
-    let is_of_join = |rest: &str| {
-        // Foreign-key joins (KIP-213): `KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic`.
-        let rest = rest.strip_suffix("-topic").unwrap_or_default();
-        let numbered = ["REGISTRATION", "RESPONSE"].iter().find_map(|step| {
-            rest.split_once(&format!("KTABLE-FK-JOIN-SUBSCRIPTION-{step}-")).map(|(_, number)| number)
-        });
-        numbered.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()))
-    };
-    rest.is_some_and(|rest| {
-        rest.ends_with("-changelog") || rest.ends_with("-repartition") || is_of_join(rest)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::has_internal_name;
-
-    #[test]
-    fn internal_topics_are_recognized_by_their_names() {
-        for name in [
-            "app-counts-changelog",
-            "app-KSTREAM-MAP-0000000004-repartition",
-            "app-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000012-topic",
-        ] {
-            assert!(has_internal_name("app", name), "{name}");
-        }
-        for name in ["app-orders", "app2-counts-changelog", "counts-changelog", "app-topic", "app-x-topic"] {
-            assert!(!has_internal_name("app", name), "{name}");
-        }
-    }
+    let topics = TopicSelection::of(found.into_iter().collect(), false, false);
+    let deletion = TopicDeletion { topics, change: args.change, ..TopicDeletion::default() };
+    Box::pin(topic_deletion::run(&deletion, context)).await
 }

@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_client::admin::{ConsumedPartitions, OffsetSpec, Position, Positions, Subscription, TopicPartition};
+use kr_ops::group::record_times::record_times;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
-use super::positions::{self, LagFields, lag_cell};
 use super::select::{GroupSelection, Pattern};
 use crate::commands::prelude::*;
 use crate::output::metrics::{Metrics, lower_bound};
+use crate::rows::lag::{self, LagFields, lag_cell};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -114,7 +115,7 @@ impl Item for GroupLag {
 published!(GroupLag, "group lag");
 
 fn span_cell(ms: Option<i64>) -> Cell {
-    Cell::maybe(ms.map(positions::span))
+    Cell::maybe(ms.map(lag::span))
 }
 
 /// Label of the total over all topics of a group.
@@ -324,7 +325,7 @@ impl Times {
         for (partition, found) in client.offsets_now(&asked, IsolationLevel::ReadUncommitted).await {
             times.newest.insert(partition, found.ok().and_then(|found| found.timestamp_ms));
         }
-        times.next = positions::record_times(client, wanted).await;
+        times.next = record_times(client, wanted).await;
         times
     }
 }

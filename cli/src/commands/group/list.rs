@@ -6,10 +6,10 @@
 use kr_client::admin::GroupListing;
 use kr_wire::ids::NodeId;
 
-use super::positions::LagFields;
 use super::select::Pattern;
 use crate::args::one_of;
 use crate::commands::prelude::*;
+use crate::rows::lag::LagFields;
 
 const EXAMPLES: &str = "\
 Examples:

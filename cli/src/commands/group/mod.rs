@@ -1,7 +1,6 @@
 //! `kr group`: manages classic, consumer (KIP-848), share (KIP-932) and streams (KIP-1071) groups. One file per
 //! subcommand.
 
-pub mod changeable;
 mod config;
 mod copy;
 mod create;
@@ -16,15 +15,13 @@ mod member;
 mod offsets;
 mod offsets_file;
 mod peek;
-pub(super) mod positions;
 mod regex;
 mod reset;
 mod select;
-mod topics;
 mod topology;
 
-use super::names::GroupNames;
 use crate::commands::prelude::*;
+use crate::selection::names::GroupNames;
 
 /// Verbs of `kr group`.
 #[derive(Debug, Subcommand)]

@@ -9,10 +9,11 @@ use kr_client::admin::{AclOperation, GroupDescription, GroupType, Offsets, Subsc
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
 use kr_ops::denied;
+use kr_ops::group::changeable::ChangeableGroup;
+use kr_ops::group::reset::changes;
+use kr_ops::group::reset::commit::offset_before;
 
-use super::changeable::ChangeableGroup;
-use super::reset::apply::offset_before;
-use super::reset::{TopicArgs, changes};
+use super::reset::TopicArgs;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

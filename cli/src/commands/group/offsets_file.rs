@@ -8,22 +8,17 @@
 //! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr group export` with `-o json`,
 //! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
-use std::collections::BTreeMap;
-
 use kr_client::admin::TopicPartition;
-use kr_wire::ids::PartitionId;
-use serde::Deserialize;
-
+use kr_ops::group::reset::positions::FileOffsets;
 use kr_text::whole::Whole;
 use kr_text::{document, names, spreadsheet};
+use kr_wire::ids::PartitionId;
+use serde::Deserialize;
 
 use crate::output::render::quote_style;
 
 /// Error for a row without a group if other rows have one. It must not apply to all groups.
 const NO_GROUP: &str = "it has no group";
-
-/// Offsets by group (`None` if the file contains no groups) and partition.
-pub type FileOffsets = BTreeMap<Option<String>, BTreeMap<TopicPartition, i64>>;
 
 /// Error in a file of offsets.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -271,6 +266,8 @@ pub fn write_csv<'a>(
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
 
     fn topic_partition(topic: &str, partition: i32) -> TopicPartition {

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_text::local_time::show_time;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
-use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\

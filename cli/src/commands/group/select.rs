@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use kr_client::admin::GroupListing;
 use regex::Regex;
 
-use crate::commands::names::GroupNames;
 use crate::commands::prelude::*;
+use crate::selection::names::GroupNames;
 
 /// Groups by name or pattern.
 #[derive(Clone, Debug, Default, Args)]

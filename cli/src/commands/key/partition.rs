@@ -3,7 +3,7 @@
 use kr_client::produce::partitioner::Partitioner;
 
 use crate::commands::prelude::*;
-use crate::commands::produce::PartitionerArg;
+use crate::record_options::partitioner::PartitionerArg;
 
 /// Arguments of `kr key partition`.
 #[derive(Debug, Args)]

@@ -3,8 +3,8 @@
 use kr_text::size::human_bytes;
 
 use super::{describe_directories, failures};
-use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
+use crate::selection::brokers::BrokerSet;
 
 /// Arguments of `kr logdir describe`.
 #[derive(Debug, Args)]

@@ -4,7 +4,7 @@ mod describe;
 mod list;
 mod move_replicas;
 
-use kr_client::admin::{LogDir, LogDirs};
+use kr_client::admin::LogDirs;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
@@ -64,17 +64,4 @@ async fn describe_directories(
 fn failures(dirs: &LogDirs) -> Vec<Failure> {
     let failed = dirs.iter().filter_map(|(broker, dirs)| Some((broker, dirs.as_ref().err()?)));
     failed.map(|(broker, error)| Failure::of(format!("broker {broker}"), error)).collect()
-}
-
-/// Returns an error unless a broker with these directories can move a replica to `path`.
-pub fn check_directory(broker: NodeId, path: &str, known: &[LogDir]) -> Result<(), CliError> {
-    match known.iter().find(|dir| dir.path == path).map(|dir| &dir.failure) {
-        Some(None) => Ok(()),
-        Some(Some(failure)) => Err(CliError::failed(failure.to_string())),
-        None => {
-            let paths: Vec<&str> = known.iter().map(|dir| dir.path.as_str()).collect();
-            Err(CliError::failed(format!("broker {broker} has no directory {path}"))
-                .hint(format!("it has {}", paths.join(", "))))
-        }
-    }
 }

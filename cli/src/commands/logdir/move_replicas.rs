@@ -7,12 +7,13 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 use kr_client::admin::{LogDirs, TopicPartition};
+use kr_ops::cluster::log_dirs::check_directory;
+use kr_ops::topic::partition_set::parse_partition;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
-use super::{check_directory, describe_directories};
+use super::describe_directories;
 use crate::commands::prelude::*;
-use crate::commands::topic::partition_set::parse_partition;
 
 /// Arguments of `kr logdir move`.
 #[derive(Debug, Args)]

@@ -34,6 +34,7 @@ mod watch;
 mod zookeeper;
 
 use crate::commands::prelude::*;
+use crate::dev_clusters::ClusterFromMetadata;
 
 /// Verbs of `kr migrate`.
 #[derive(Debug, Subcommand)]
@@ -73,14 +74,18 @@ pub enum MigrateCommand {
     Post(post::PostArgs),
 }
 
-/// Runs a subcommand of `kr migrate`.
-pub async fn run(command: MigrateCommand, context: &mut Context) -> Result<Exit, CliError> {
+/// Runs a subcommand of `kr migrate`. `start_copy` starts the local cluster of a rehearsal.
+pub async fn run(
+    command: MigrateCommand,
+    start_copy: impl AsyncFnOnce(ClusterFromMetadata, &mut Context) -> Result<Exit, CliError>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     match command {
         MigrateCommand::Check(args) => check::run(&args, context).await,
         MigrateCommand::Nightly(args) => nightly::run(&args, context).await,
         MigrateCommand::Config(args) => config::run(&args, context).await,
         MigrateCommand::DryRun(args) => dry_run::run(&args, context).await,
-        MigrateCommand::Rehearse(args) => rehearse::run(args, context).await,
+        MigrateCommand::Rehearse(args) => rehearse::run(args, start_copy, context).await,
         MigrateCommand::Recovery(args) => recovery::run(&args, context).await,
         MigrateCommand::Export(args) => export::run(&args, context).await,
         MigrateCommand::Verify(args) => verify::run(&args, context).await,

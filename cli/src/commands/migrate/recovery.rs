@@ -5,12 +5,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
+use kr_devcluster::{Layout, Spec};
 use kr_rehearsal::recovery::{Killed, Options, TestCluster, measure};
 use kr_rehearsal::{Distribution, FIRST_PORT};
 
 use super::rehearsal_error::rehearsal_error;
-use crate::commands::dev::{RolesArg, ShapeArgs, start_temporary};
 use crate::commands::prelude::*;
+use crate::dev_clusters::start_temporary;
 use crate::signals::Signals;
 
 const HELP: &str = "Three brokers run on this machine for each kind of cluster, one cluster after the other. In each round, the active
@@ -156,8 +157,8 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
                 TestCluster::kafka(kafka, system == System::Kraft, args.port).map_err(rehearsal_error)?
             }
             None => {
-                let shape = ShapeArgs { roles: Some(RolesArg::Separate), ..ShapeArgs::default() };
-                TestCluster::Dev(start_temporary(&shape, context).await?)
+                let spec = Spec { layout: Some(Layout::Separate), ..Spec::default() };
+                TestCluster::Dev(start_temporary(spec, context).await?)
             }
         };
         let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };

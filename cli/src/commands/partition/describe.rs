@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_ops::cluster::unconfirmed;
+use kr_ops::partition::observe::{self, ReplicaRow};
+use kr_ops::topic::measure::Ends;
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
 
-use super::observe::{self, ReplicaRow};
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::commands::topic::describe::PartitionRow;
-use crate::commands::topic::measure::Ends;
-use crate::commands::unconfirmed;
+use crate::rows::partition::PartitionRow;
+use crate::warnings::warn_of;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -154,7 +155,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     let named = args.selection.find(&client, &mut report.failures).await?;
     let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
-    unconfirmed::warn_of(&silence.doubts, context);
+    warn_of(&silence.doubts, context);
     let (ends, eligible, mut replicas) = tokio::join!(
         Ends::of(&client, &named.partitions),
         client.eligible_replicas(&names),

@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
-use kr_client::cluster_view::Partition;
+use kr_ops::partition::election::{ExpectedResult, election_failure, leaders, predict_result};
+use kr_ops::topic::measure;
+use kr_text::whole::Whole;
 use serde::Deserialize;
 
 use super::selection::{PartitionSelection, SelectedPartitions};
-use crate::commands::names::read_text;
 use crate::commands::prelude::*;
-use crate::commands::topic::measure;
-use kr_text::whole::Whole;
+use crate::input::read_text;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -54,7 +54,32 @@ struct ElectionRow {
     /// Leader after the election, or the expected leader in a dry run; null if unknown.
     leader: Option<i32>,
     /// `elected`, `would be elected` or `unchanged`.
-    outcome: &'static str,
+    #[schemars(with = "String")]
+    outcome: ElectionOutcome,
+}
+
+/// Result of the election in one partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ElectionOutcome {
+    Planned,
+    Elected,
+    Unchanged,
+}
+
+impl ElectionOutcome {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Planned => "would be elected",
+            Self::Elected => "elected",
+            Self::Unchanged => "unchanged",
+        }
+    }
+}
+
+impl Serialize for ElectionOutcome {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
 }
 
 impl Item for ElectionRow {
@@ -64,40 +89,12 @@ impl Item for ElectionRow {
         ("PARTITION", |row| Cell::number(row.partition)),
         ("LEADER BEFORE", |row| Cell::maybe(row.leader_before)),
         ("LEADER", |row| Cell::maybe(row.leader)),
-        ("OUTCOME", |row| Cell::text(row.outcome)),
+        ("OUTCOME", |row| Cell::text(row.outcome.name())),
     ];
     const IF_EMPTY: &str = "every partition already has the right leader";
 }
 
 published!(ElectionRow, "partition leaders elect", "partition elect");
-
-/// Expected result of an election.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ExpectedResult {
-    /// The partition already has the right leader.
-    Unchanged,
-    /// This replica becomes the leader; `None` if Kafka chooses.
-    Elects(Option<i32>),
-    /// The preferred replica is not in sync, or no replica is alive.
-    Cannot,
-}
-
-/// Predicts the result of an election. Pure.
-fn predict_result(election: Election, partition: &Partition) -> ExpectedResult {
-    let first = partition.replicas.first();
-    match election {
-        Election::Preferred if partition.leader.as_ref() == first => ExpectedResult::Unchanged,
-        Election::Preferred => match first.filter(|first| partition.isr.contains(first)) {
-            Some(first) if !partition.offline.contains(first) => ExpectedResult::Elects(Some(first.0)),
-            _ => ExpectedResult::Cannot,
-        },
-        Election::Unclean if partition.leader.is_some() => ExpectedResult::Unchanged,
-        Election::Unclean => {
-            let mut live = partition.replicas.iter().filter(|node| !partition.offline.contains(node));
-            live.next().map_or(ExpectedResult::Cannot, |first| ExpectedResult::Elects(Some(first.0)))
-        }
-    }
-}
 
 /// Runs `kr partition leaders elect`.
 pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliError> {
@@ -115,10 +112,12 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         }
         let before = partition.leader.map(|node| node.0);
         match outlook {
-            ExpectedResult::Unchanged => report.items.push(row(topic_partition, before, before, "unchanged")),
+            ExpectedResult::Unchanged => {
+                report.items.push(row(topic_partition, before, before, ElectionOutcome::Unchanged))
+            }
             ExpectedResult::Elects(leader) => {
                 pending.insert(topic_partition.clone());
-                report.items.push(row(topic_partition, before, leader, "would be elected"));
+                report.items.push(row(topic_partition, before, leader, ElectionOutcome::Planned));
             }
             ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
         }
@@ -134,12 +133,12 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
             .into_iter()
             .map(|(topic_partition, result)| (topic_partition.to_string(), result))
             .collect();
-        for row in report.items.iter_mut().filter(|row| row.outcome == "would be elected") {
+        for row in report.items.iter_mut().filter(|row| row.outcome == ElectionOutcome::Planned) {
             let name = row.name();
             let error = results.get(&name).and_then(|result| result.as_ref().err());
-            row.outcome = "elected";
+            row.outcome = ElectionOutcome::Elected;
             if error.is_some_and(|error| error.code() == Some(ErrorCode::ELECTION_NOT_NEEDED)) {
-                row.outcome = "unchanged";
+                row.outcome = ElectionOutcome::Unchanged;
                 results.remove(&name);
             }
             // Use the reported leader, even if it is unknown, instead of the expected one.
@@ -208,7 +207,7 @@ fn row(
     topic_partition: &TopicPartition,
     leader_before: Option<i32>,
     leader: Option<i32>,
-    outcome: &'static str,
+    outcome: ElectionOutcome,
 ) -> ElectionRow {
     ElectionRow {
         topic: topic_partition.topic.to_string(),
@@ -219,21 +218,8 @@ fn row(
     }
 }
 
-/// Returns the failure that the controller would report.
-fn election_failure(election: Election, partition: &TopicPartition) -> Failure {
-    let (code, reason) = match election {
-        Election::Preferred => {
-            (ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE, "the preferred replica is not in sync")
-        }
-        Election::Unclean => (ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE, "no replica is alive"),
-    };
-    let name = partition.to_string();
-    let error = kr_client::Error::broker(format!("elect a leader of {name}"), code, Some(reason));
-    Failure::of(name, &error)
-}
-
 fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
-    let hit: Vec<&ElectionRow> = rows.iter().filter(|row| row.outcome == "would be elected").collect();
+    let hit: Vec<&ElectionRow> = rows.iter().filter(|row| row.outcome == ElectionOutcome::Planned).collect();
     let number = |id: Option<i32>| id.map_or_else(|| "none".to_owned(), |id| id.to_string());
     let effect = |row: &&ElectionRow| {
         format!("{}: leader {} -> {}", row.name(), number(row.leader_before), number(row.leader))
@@ -251,56 +237,5 @@ fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
         risk,
         effects: hit.iter().map(effect).collect(),
         targets,
-    }
-}
-
-/// Returns the current leaders of partitions.
-async fn leaders(client: &Client, partitions: &BTreeSet<TopicPartition>) -> BTreeMap<String, Option<i32>> {
-    let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
-    names.dedup();
-    let topics: BTreeMap<_, _> =
-        client.describe_topics(&names).await.unwrap_or_default().into_iter().collect();
-    let leader = |topic_partition: &TopicPartition| {
-        let partition =
-            topics.get(&*topic_partition.topic)?.as_ref().ok()?.partition(topic_partition.partition)?;
-        let leader = partition.leader.map(|node| node.0);
-        Some((topic_partition.to_string(), leader))
-    };
-    partitions.iter().filter_map(leader).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use kr_wire::ids::{NodeId, PartitionId};
-
-    use super::*;
-
-    fn partition(leader: Option<i32>, isr: &[i32], offline: &[i32]) -> Partition {
-        let nodes = |ids: &[i32]| ids.iter().map(|id| NodeId(*id)).collect();
-        Partition {
-            id: PartitionId(0),
-            leader: leader.map(NodeId),
-            leader_epoch: None,
-            replicas: nodes(&[1, 2, 3]),
-            isr: nodes(isr),
-            offline: nodes(offline),
-        }
-    }
-
-    #[test]
-    fn preferred_leader_must_be_in_the_isr() {
-        let preferred = |partition| predict_result(Election::Preferred, &partition);
-        assert_eq!(preferred(partition(Some(1), &[1, 2, 3], &[])), ExpectedResult::Unchanged);
-        assert_eq!(preferred(partition(Some(2), &[1, 2, 3], &[])), ExpectedResult::Elects(Some(1)));
-        assert_eq!(preferred(partition(Some(2), &[2, 3], &[])), ExpectedResult::Cannot);
-        assert_eq!(preferred(partition(Some(2), &[1, 2], &[1])), ExpectedResult::Cannot);
-    }
-
-    #[test]
-    fn unclean_election_does_not_replace_leaders() {
-        let unclean = |partition| predict_result(Election::Unclean, &partition);
-        assert_eq!(unclean(partition(Some(2), &[2], &[1])), ExpectedResult::Unchanged);
-        assert_eq!(unclean(partition(None, &[1], &[1])), ExpectedResult::Elects(Some(2)));
-        assert_eq!(unclean(partition(None, &[1], &[1, 2, 3])), ExpectedResult::Cannot);
     }
 }

@@ -2,13 +2,15 @@
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
+use kr_ops::cluster::unconfirmed;
+use kr_ops::topic::health::HealthFacts;
+use kr_ops::topic::measure::Ends;
 
 use crate::commands::prelude::*;
-use crate::commands::topic::describe::{PartitionRow, partitions_table};
-use crate::commands::topic::health::{HealthArgs, HealthFacts};
-use crate::commands::topic::measure::Ends;
-use crate::commands::topic::select::TopicSelection;
-use crate::commands::unconfirmed;
+use crate::rows::partition::{PartitionRow, partitions_table};
+use crate::selection::health::HealthArgs;
+use crate::selection::topics::TopicSelection;
+use crate::warnings::warn_without_controller;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -63,7 +65,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let topics = topics(args, context, &mut report.failures).await?;
     let client = context.client().await?;
     let all: Vec<&Topic> = topics.iter().collect();
-    let facts = HealthFacts::look_up(&client, &all, args.health).await;
+    let facts = HealthFacts::look_up(&client, &all, args.health.needs_min_isr()).await;
     report.failures.extend(facts.unjudged.clone());
     let mut wanted = Vec::new();
     for topic in &topics {
@@ -91,7 +93,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if !args.health.wants_all() {
         report.failures.extend(unconfirmed::doubts(&client).await);
     } else {
-        unconfirmed::warn_without_controller(&client, context).await;
+        warn_without_controller(&client, context).await;
     }
     context.show(&report)
 }

@@ -4,7 +4,6 @@ mod describe;
 mod elect;
 pub(super) mod explain;
 mod list;
-pub(super) mod observe;
 mod selection;
 mod verify;
 

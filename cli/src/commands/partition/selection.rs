@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
+use kr_ops::topic::measure;
+use kr_ops::topic::partition_set::{PartitionSet, parse_partition, unknown_partition};
 
 use crate::commands::prelude::*;
-use crate::commands::topic::measure;
-use crate::commands::topic::partition_set::{PartitionSet, parse_partition, unknown_partition};
 
 /// Partitions by name, or by topic.
 #[derive(Clone, Debug, Default, Args)]

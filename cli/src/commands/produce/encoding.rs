@@ -6,7 +6,7 @@ use kr_records::schemas::{
 use kr_text::causes::with_causes;
 
 use crate::commands::prelude::*;
-use crate::commands::record_schemas::{HEADING, RecordSchemaArgs};
+use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
 
 /// Options for encoding.
 #[derive(Debug, Args)]

@@ -13,7 +13,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::produce::Acks;
-use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Header, Producer, ProducerOptions, Transaction};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
@@ -29,6 +28,7 @@ use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
 use crate::output::Format;
+use crate::record_options::partitioner::PartitionerArg;
 use crate::signals;
 
 /// Arguments of `kr produce`.
@@ -166,34 +166,6 @@ impl AcksArg {
             Self::All => Acks::All,
             Self::Leader => Acks::Leader,
             Self::Nobody => Acks::None,
-        }
-    }
-}
-
-/// `--partitioner`.
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
-pub enum PartitionerArg {
-    /// Same as Kafka's Java clients
-    #[default]
-    #[value(aliases = ["murmur2_random", "java"])]
-    Murmur2,
-    /// CRC-32, same as librdkafka and kcat
-    #[value(aliases = ["consistent_random", "crc32"])]
-    Consistent,
-    /// Same as sarama
-    #[value(aliases = ["fnv1a_random", "sarama"])]
-    Fnv1a,
-    /// Random partition, regardless of the key
-    Random,
-}
-
-impl From<PartitionerArg> for Partitioner {
-    fn from(arg: PartitionerArg) -> Self {
-        match arg {
-            PartitionerArg::Murmur2 => Self::Murmur2,
-            PartitionerArg::Consistent => Self::Consistent,
-            PartitionerArg::Fnv1a => Self::Fnv1a,
-            PartitionerArg::Random => Self::Random,
         }
     }
 }

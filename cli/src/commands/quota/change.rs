@@ -8,8 +8,8 @@ use kr_kafka::quota::ENFORCE_QUOTAS;
 use kr_text::size::parse_bytes;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
-use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
+use crate::resource_configs::pairs::refuse_conflicts;
 
 const EXAMPLES: &str = "\
 Examples:

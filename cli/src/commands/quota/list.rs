@@ -58,7 +58,7 @@ impl Quota {
     }
 }
 
-published_as! { Quota:
+published_as! { Quota, Quota::table:
     QuotaRow = "kr.quota.list/v1", "quota list", "no quotas";
     QuotaDescription = "kr.quota.describe/v1", "quota describe", "no quotas";
 }

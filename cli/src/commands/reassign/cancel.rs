@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ArgGroup;
-use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
+use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::{Error, ErrorCode};
-use kr_ops::observer::warn_each;
+use kr_ops::reassign::active_throttles::find_throttles;
+use kr_ops::reassign::ids;
+use kr_ops::review::cancellation::{check_elections, remaining_in_sync, warn_of_min_isr};
 use kr_text::list::comma_separated;
 
 use super::files;
-use super::move_row::ids;
 use crate::commands::prelude::*;
-use crate::commands::throttle;
-use crate::commands::topic::{measure, min_isr};
 
 /// Arguments of `kr reassign cancel`.
 #[derive(Debug, Args)]
@@ -111,70 +110,9 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         Ok(None)
     })
     .await?;
-    let is_throttled =
-        async || throttle::find_throttles(&client).await.is_ok_and(|(found, _)| !found.is_empty());
+    let is_throttled = async || find_throttles(&client).await.is_ok_and(|(found, _)| !found.is_empty());
     if !args.change.dry_run && is_throttled().await {
         context.note("replication is still throttled; see `kr throttle list`");
     }
     context.show(&report)
-}
-
-/// Returns the number of in-sync replicas that each partition keeps, as far as it is known.
-async fn remaining_in_sync(
-    client: &Client,
-    under_way: &BTreeMap<TopicPartition, Reassignment>,
-) -> Result<BTreeMap<TopicPartition, usize>, CliError> {
-    let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
-    names.dedup();
-    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
-    let in_sync = |(name, moving): (&TopicPartition, &Reassignment)| {
-        let partition = topics.get(&*name.topic)?.as_ref().ok()?.partition(name.partition)?;
-        Some((name.clone(), partition.isr.iter().filter(|id| !moving.adding.contains(id)).count()))
-    };
-    Ok(under_way.iter().filter_map(in_sync).collect())
-}
-
-/// Warns if the replicas that will be deleted are needed for writes with acks=all.
-async fn warn_of_min_isr(
-    client: &Client,
-    under_way: &BTreeMap<TopicPartition, Reassignment>,
-    in_sync: &BTreeMap<TopicPartition, usize>,
-    context: &mut Context,
-) {
-    let names: BTreeSet<&str> = in_sync.keys().map(|name| &*name.topic).collect();
-    let needed = measure::min_isr_by_name(client, names.into_iter()).await;
-    let warning = |(name, left): (&TopicPartition, &usize)| {
-        let replicas = under_way.get(name)?.origin().len();
-        min_isr::rejected_writes(&name.to_string(), replicas, *left, *needed.get(&*name.topic)?)
-    };
-    warn_each(context, in_sync.iter().filter_map(warning));
-}
-
-/// Checks the partitions that keep no in-sync replica, and so need an unclean election. Warns of those whose topic
-/// allows it, and returns the error of the controller for the others.
-async fn check_elections(
-    client: &Client,
-    in_sync: &BTreeMap<TopicPartition, usize>,
-    context: &mut Context,
-) -> Vec<(String, Result<(), Error>)> {
-    const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];
-    let orphans = || in_sync.iter().filter(|(_, left)| **left == 0).map(|(name, _)| name);
-    let topics: BTreeSet<ConfigTarget> =
-        orphans().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
-    let configs = measure::config_values(client, topics.into_iter(), UNCLEAN).await;
-    let (refused, allowed): (Vec<_>, Vec<_>) = orphans().partition(|name| {
-        configs
-            .get(&*name.topic)
-            .and_then(|values| values.get(UNCLEAN[0]))
-            .is_some_and(|value| value == "false")
-    });
-    let loss = |name| format!("{name} is in sync only on its new replicas: acknowledged records may be lost");
-    warn_each(context, allowed.into_iter().map(loss));
-    let refusal = |name: &TopicPartition| {
-        let reason = "only its new replicas are in sync, and the topic allows no unclean election";
-        let error =
-            Error::broker(format!("reassign {name}"), ErrorCode::INVALID_REPLICA_ASSIGNMENT, Some(reason));
-        (name.to_string(), Err(error))
-    };
-    refused.into_iter().map(refusal).collect()
 }

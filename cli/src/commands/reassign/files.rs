@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_ops::reassign::plan::{RequestedReplicas, read_file};
 
-use crate::commands::names::read_text;
 use crate::context::Context;
 use crate::error::CliError;
-use crate::plan::{RequestedReplicas, read_file};
+use crate::input::read_text;
 
 /// Reads a plan.
 pub fn read_plan(

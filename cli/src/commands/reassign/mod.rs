@@ -1,16 +1,12 @@
 //! `kr reassign`: plans and runs replica reassignments, shows their progress and cancels them.
 
 mod cancel;
-pub(super) mod execution;
 mod files;
 mod move_row;
 mod plan;
-pub(super) mod plan_cluster;
-pub(super) mod review;
 pub(super) mod run;
 mod show;
 mod status;
-pub(super) mod throttle;
 
 use crate::commands::prelude::*;
 

@@ -3,14 +3,18 @@
 
 use std::collections::BTreeSet;
 
+use kr_ops::reassign::cost::CostSummary;
+use kr_ops::reassign::plan::{self, Move, PlanCluster, PlanError, cost, write_file};
+use kr_ops::reassign::plan_cluster;
+use kr_ops::review::moves::warn_of_fewer_replicas;
 use kr_text::shell::operand;
 use kr_text::size::{human_bytes, parse_bytes};
 
-use super::move_row::{CostRow, MoveRow, write_moves};
-use super::{files, plan_cluster, review};
-use crate::commands::broker::set::BrokerSet;
+use super::files;
+use super::move_row::{MoveRow, write_moves};
 use crate::commands::prelude::*;
-use crate::plan::{self, BalanceMeasure, Move, PlanCluster, PlanError, cost};
+use crate::reassignment::BalanceArg;
+use crate::selection::brokers::BrokerSet;
 
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
@@ -79,7 +83,7 @@ pub struct PlanOptions {
     topics: Vec<String>,
     /// Balance the number of replicas, or their bytes
     #[arg(long, value_enum, default_value_t)]
-    by: BalanceMeasure,
+    by: BalanceArg,
     /// Limit the amount of data to move
     #[arg(long, value_name = "BYTES", value_parser = parse_bytes)]
     max_move: Option<u64>,
@@ -121,14 +125,14 @@ impl PlanCommand {
         let nodes = |sets: &[BrokerSet]| BrokerSet::ids(sets).into_iter().collect::<BTreeSet<_>>();
         match self {
             Self::Drain { brokers, to, .. } => {
-                plan::drain(plan_cluster, &nodes(brokers), &nodes(to), only, options.by)
+                plan::drain(plan_cluster, &nodes(brokers), &nodes(to), only, options.by.into())
             }
-            Self::Add { brokers, .. } => plan::add(plan_cluster, &nodes(brokers), only, options.by),
-            Self::Rebalance { .. } => Ok(plan::rebalance(plan_cluster, only, options.by)),
+            Self::Add { brokers, .. } => plan::add(plan_cluster, &nodes(brokers), only, options.by.into()),
+            Self::Rebalance { .. } => Ok(plan::rebalance(plan_cluster, only, options.by.into())),
             Self::SetRf { factor, .. } => {
-                plan::replication(plan_cluster, &topics, usize::from(*factor), options.by)
+                plan::replication(plan_cluster, &topics, usize::from(*factor), options.by.into())
             }
-            Self::Racks { .. } => Ok(plan::racks(plan_cluster, only, options.by)),
+            Self::Racks { .. } => Ok(plan::racks(plan_cluster, only, options.by.into())),
             Self::Leaders { .. } => Ok(plan::leaders(plan_cluster, only)),
         }
     }
@@ -139,7 +143,7 @@ struct PlanView {
     /// `drain`, `add`, `rebalance`, `set-rf`, `racks` or `leaders`.
     strategy: &'static str,
     moves: Vec<MoveRow>,
-    cost: CostRow,
+    cost: CostSummary,
     /// Estimated time with the given throttle, for the busiest broker.
     seconds_at_throttle: Option<u64>,
     /// File that the plan was written to.
@@ -195,19 +199,19 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
-    review::warn_of_fewer_replicas(&client, &moves, context).await;
+    warn_of_fewer_replicas(&client, &moves, context).await;
     if let Some(path) = &options.out {
         let lists = moves.iter().map(|change| (&change.partition, change.to.as_slice()));
         if moves.is_empty() {
             context.note("nothing to move; no plan was written");
         } else {
-            files::write(path, &plan::write_file(lists), context)?;
+            files::write(path, &write_file(lists), context)?;
         }
         if path == "-" {
             return Ok(Exit::DONE);
         }
     }
-    let costs = CostRow::from(&cost(&moves));
+    let costs = CostSummary::from(&cost(&moves));
     let view = PlanView {
         strategy: command.name(),
         moves: moves.iter().map(MoveRow::from).collect(),
@@ -227,7 +231,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
 
 fn check_options(command: &PlanCommand) -> Result<(), CliError> {
     let options = command.options();
-    let weighs_data = options.by == BalanceMeasure::Bytes || options.max_move.or(options.throttle).is_some();
+    let weighs_data = options.by == BalanceArg::Bytes || options.max_move.or(options.throttle).is_some();
     match command {
         PlanCommand::SetRf { .. } if options.topics.is_empty() => {
             Err(CliError::usage("specify the topics").hint("use --topics orders,payments"))

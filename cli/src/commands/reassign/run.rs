@@ -1,25 +1,24 @@
 //! `kr reassign run FILE`: runs a plan in waves with a throttle, and waits until it is complete.
 //!
-//! An interrupted run can be repeated. It skips completed moves and waits for those in progress. [`super::execution`]
-//! contains the implementation.
+//! An interrupted run can be repeated. It skips completed moves and waits for those in progress.
+//! [`kr_ops::reassign::execution`] contains the implementation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kr_client::admin::{Listing, TopicPartition};
-use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_client::admin::Listing;
+use kr_ops::reassign::execution::ExecutionOptions;
+use kr_ops::reassign::plan::Move;
+use kr_ops::reassign::requested::{check, check_directories, directories, done_before, remaining_moves};
+use kr_ops::reassign::{ids, plan_cluster};
+use kr_ops::review::moves::{PlannedMoves, warn_of_ongoing};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 use kr_text::size::parse_bytes;
-use kr_wire::ids::NodeId;
 
-use super::execution::{ExecutionOptions, PlanExecution};
-use super::move_row::ids;
-use super::review::{PlannedMoves, check, remaining_moves, warn_of_ongoing};
-use super::{files, plan_cluster, throttle};
-use crate::commands::logdir::check_directory;
+use super::files;
 use crate::commands::prelude::*;
-use crate::plan::{Move, RequestedReplicas};
+use crate::reassignment;
 
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run
@@ -142,13 +141,11 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let operations: Vec<Operation> = operations.into_iter().collect();
     let plan = Plan { operations: &operations, ..plan };
     let is_made = change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
-        let work = PlanExecution {
-            how: args.execution_options(),
-            client: &client,
-            moves: &moves,
-            plan_cluster: &plan_cluster,
-        };
-        work.carry_out(&wanted, report, context).await?;
+        let work = reassignment::execution(args.execution_options(), &client, &moves, &plan_cluster, context);
+        let moved = work.carry_out(&wanted, context).await?;
+        let outcome = if args.no_wait { "started" } else { "done" };
+        report.items.extend(moved.items.iter().map(|change| ReassignmentRow::of(change, outcome)));
+        report.failures.extend(moved.failures);
         Ok(None)
     })
     .await?;
@@ -156,61 +153,4 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
         report.items.extend(moves.iter().map(|change| ReassignmentRow::of(change, "would be moved")));
     }
     context.show(&report)
-}
-
-/// Returns the replicas that the plan puts into a certain log directory: broker and path.
-fn directories(wanted: &BTreeMap<TopicPartition, RequestedReplicas>) -> impl Iterator<Item = (NodeId, &str)> {
-    wanted.values().flat_map(|wanted| &wanted.directories).map(|(node, path)| (*node, path.as_str()))
-}
-
-/// Returns an error if a log directory of the plan cannot be used, or if their throttle has no effect or is denied.
-async fn check_directories(
-    client: &Client,
-    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
-    throttle: Option<u64>,
-) -> Result<(), CliError> {
-    let directories: BTreeSet<(NodeId, &str)> = directories(wanted).collect();
-    let mut brokers: Vec<NodeId> = directories.iter().map(|(node, _)| *node).collect();
-    brokers.dedup();
-    if let Some(rate) = throttle {
-        if brokers.is_empty() {
-            return Err(CliError::usage(
-                "--directory-throttle has no effect: the plan names no log directories",
-            )
-            .hint("limit the replication between brokers with --throttle"));
-        }
-        let mut limits = throttle::Limits::default();
-        limits.add_directories(brokers.iter().copied(), rate);
-        throttle::check_rights(client, &limits).await?;
-    }
-    let described = client.describe_log_dirs(&brokers, None).await;
-    directories.into_iter().try_for_each(|(broker, path)| match described.get(&broker) {
-        Some(Ok(known)) => check_directory(broker, path, known),
-        // The request that moves the replica reports the error.
-        _ => Ok(()),
-    })
-}
-
-fn done_before<'a>(
-    wanted: &'a BTreeMap<TopicPartition, RequestedReplicas>,
-    moves: &'a [Move],
-) -> impl Iterator<Item = Move> + 'a {
-    let is_due: BTreeSet<&TopicPartition> = moves.iter().map(|change| &change.partition).collect();
-    wanted.iter().filter(move |(name, _)| !is_due.contains(name)).map(|(name, wanted)| Move {
-        partition: name.clone(),
-        from: wanted.replicas.clone(),
-        to: wanted.replicas.clone(),
-        bytes: None,
-    })
-}
-
-/// Returns the data to restore the previous replicas.
-pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
-    let partition = |change: &Move| ReplicasBefore {
-        topic: change.partition.topic.to_string(),
-        partition: change.partition.partition.0,
-        before: ids(&change.from),
-        after: ids(&change.to),
-    };
-    UndoData::Assignment { partitions: moves.into_iter().map(partition).collect() }
 }

@@ -1,10 +1,10 @@
 //! `kr reassign show FILE`: shows the moves of a plan, and which of them are complete.
 
+use kr_ops::reassign::{ids, plan_cluster};
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 
-use super::move_row::ids;
-use super::{files, plan_cluster};
+use super::files;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr reassign show`.

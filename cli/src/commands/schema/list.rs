@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use kr_ops::topic::pattern::NamePattern;
 use kr_registry::{Deleted, Error, Registry, SubjectVersion, Version};
 use tokio::task::JoinSet;
 
 use super::source::{failure, parse_subject, similar_subject};
 use crate::commands::prelude::*;
-use crate::commands::topic::select::NamePattern;
 
 const EXAMPLES: &str = "\
 Examples:

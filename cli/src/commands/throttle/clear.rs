@@ -2,11 +2,12 @@
 
 use clap::ArgGroup;
 use kr_client::admin::{ConfigEdit, ConfigTarget};
+use kr_ops::config::edit::by_target;
+use kr_ops::config::key_change::KeyChange;
+use kr_ops::reassign::active_throttles::find_throttles;
 
-use super::find_throttles;
-use crate::commands::config::edit::{self, ConfigChangeRow};
-use crate::commands::config::key_change::KeyChange;
 use crate::commands::prelude::*;
+use crate::resource_configs::edit::{self, ConfigChangeRow};
 
 /// Arguments of `kr throttle clear`.
 #[derive(Debug, Args)]
@@ -67,6 +68,6 @@ pub async fn run(args: &ClearArgs, context: &mut Context) -> Result<Exit, CliErr
     let (mut found, failures) = find_throttles(&client).await?;
     found.retain(|throttle| args.all || throttle.is_stale);
     let edits =
-        edit::by_target(found.into_iter().map(|throttle| (throttle.target, ConfigEdit::unset(throttle.key))));
+        by_target(found.into_iter().map(|throttle| (throttle.target, ConfigEdit::unset(throttle.key))));
     edit::run::<ThrottleClearRow>(edits, failures, &args.change, context).await
 }

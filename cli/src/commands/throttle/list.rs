@@ -2,9 +2,9 @@
 //! needs them.
 
 use kr_client::admin::ConfigTarget;
+use kr_ops::reassign::active_throttles::find_throttles;
 use kr_text::size::human_bytes;
 
-use super::find_throttles;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr throttle list`.
@@ -32,7 +32,7 @@ pub struct ThrottleRow {
 
 impl ThrottleRow {
     /// Creates the row of a throttle.
-    pub(super) fn of(found: &super::ActiveThrottle) -> Self {
+    pub(super) fn of(found: &kr_ops::reassign::active_throttles::ActiveThrottle) -> Self {
         let (kind, name) = match &found.target {
             ConfigTarget::Topic(name) => ("topic", name.clone()),
             ConfigTarget::BrokerDefault => ("broker", "default".to_owned()),

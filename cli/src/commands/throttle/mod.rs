@@ -3,13 +3,6 @@
 mod clear;
 mod list;
 
-use std::collections::BTreeSet;
-
-use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
-use kr_wire::ids::NodeId;
-
-use super::config::get::own_source;
-use super::reassign::throttle::{DIRECTORY_RATE, KEYS};
 use crate::commands::prelude::*;
 
 /// Verbs of `kr throttle`.
@@ -31,73 +24,4 @@ pub async fn run(command: ThrottleCommand, context: &mut Context) -> Result<Exit
         ThrottleCommand::List(args) => list::run(&args, context).await,
         ThrottleCommand::Clear(args) => clear::run(&args, context).await,
     }
-}
-
-/// Active throttle.
-#[derive(Debug)]
-pub struct ActiveThrottle {
-    target: ConfigTarget,
-    key: String,
-    value: String,
-    /// True if no reassignment needs it.
-    is_stale: bool,
-}
-
-/// Returns the throttles of brokers and topics where they are set, and the failures of resources that could not be
-/// read.
-pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec<Failure>), CliError> {
-    let under_way = match client.list_reassignments(None).await {
-        // Before Kafka 2.4, reassignments cannot be listed, so no throttle is considered unnecessary.
-        Err(kr_client::Error::Unsupported { .. }) => None,
-        listed => Some(listed?),
-    };
-    let moving: Option<BTreeSet<String>> =
-        under_way.map(|under_way| under_way.keys().map(|name| name.topic.to_string()).collect());
-    let brokers = client.describe_cluster().await?.brokers;
-    let live = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).map(|broker| broker.id);
-    let live: Vec<NodeId> = live.collect();
-    let mut targets = vec![ConfigTarget::BrokerDefault];
-    targets.extend(live.iter().copied().map(ConfigTarget::Broker));
-    targets.extend(client.list_topics().await?.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
-    let (mut found, mut failures) = (Vec::new(), Vec::new());
-    let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
-    let described = client.describe_all_configs(&targets, detail).await?;
-    for (target, entries) in successes(described, &mut failures) {
-        let is_stale = match (&target, &moving) {
-            (_, None) => false,
-            (ConfigTarget::Topic(topic), Some(moving)) => !moving.contains(topic),
-            (_, Some(moving)) => moving.is_empty(),
-        };
-        found.extend(throttles(&target, entries, is_stale));
-    }
-    report_stale_directory_rates(client, &live, &mut found).await;
-    Ok((found, failures))
-}
-
-/// Determines whether throttles between directories are needed by a replica that is moving between them.
-async fn report_stale_directory_rates(client: &Client, live: &[NodeId], found: &mut [ActiveThrottle]) {
-    for throttle in found.iter_mut().filter(|throttle| throttle.key == DIRECTORY_RATE) {
-        let answers = match &throttle.target {
-            ConfigTarget::Broker(broker) => client.describe_log_dirs(&[*broker], None).await,
-            _ => client.describe_log_dirs(live, None).await,
-        };
-        throttle.is_stale = !answers.is_empty()
-            && answers.into_iter().all(|(_, dirs)| {
-                dirs.is_ok_and(|dirs| {
-                    !dirs.iter().flat_map(|dir| &dir.replicas).any(|replica| replica.is_future)
-                })
-            });
-    }
-}
-
-fn throttles(target: &ConfigTarget, entries: Vec<ConfigEntry>, is_stale: bool) -> Vec<ActiveThrottle> {
-    let is_own = |entry: &ConfigEntry| {
-        // Cluster-wide defaults are listed separately and can only be removed there.
-        entry.source == own_source(target) && KEYS.contains(&entry.name.as_str())
-    };
-    let found = entries.into_iter().filter(is_own).filter_map(|entry| {
-        let value = entry.value.filter(|value| !value.is_empty())?;
-        Some(ActiveThrottle { target: target.clone(), key: entry.name, value, is_stale })
-    });
-    found.collect()
 }

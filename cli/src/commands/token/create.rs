@@ -5,12 +5,12 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_client::admin::Principal;
+use kr_ops::topic::measure::broker_number;
 use kr_text::duration::{parse_duration, parse_milliseconds};
 use kr_text::local_time::show_time;
 
 use super::{TokenRow, lifetime_ms, principal};
 use crate::commands::prelude::*;
-use crate::commands::topic::measure::broker_number;
 
 /// Broker config with the longest lifetime of a token.
 const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";

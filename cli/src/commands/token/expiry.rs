@@ -11,12 +11,12 @@ use jiff::Timestamp;
 use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
 use kr_ops::observer::warn_each;
+use kr_ops::topic::measure::broker_number;
 use kr_text::duration::{parse_duration, parse_milliseconds};
 use kr_text::local_time::show_time;
 
 use super::{lifetime_ms, milliseconds};
 use crate::commands::prelude::*;
-use crate::commands::topic::measure::broker_number;
 
 /// Broker config with the longest period of a renewal.
 const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{GroupListing, Position, Positions, TopicPartition};
+use kr_ops::topic::readers::readers;
 use kr_wire::ids::PartitionId;
 
-use super::readers::readers;
-use super::select::TopicSelection;
-use crate::commands::group::positions::LagFields;
 use crate::commands::prelude::*;
+use crate::rows::lag::LagFields;
+use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

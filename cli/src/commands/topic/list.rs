@@ -4,15 +4,17 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
+use kr_ops::cluster::unconfirmed;
+use kr_ops::topic::health::{HealthFacts, PartitionHealth};
+use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
+use kr_ops::topic::pattern::NamePattern;
 use kr_text::causes::with_causes;
 use kr_text::size::human_bytes;
 
-use super::health::{HealthArgs, HealthFacts, PartitionHealth};
-use super::measure::{self, Ends, ReplicaBytes};
-use super::select::NamePattern;
 use crate::commands::prelude::*;
-use crate::commands::unconfirmed;
 use crate::output::Column;
+use crate::selection::health::HealthArgs;
+use crate::warnings::warn_without_controller;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -197,7 +199,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let topics = client.list_topics().await?;
     let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();
     let health = args.health;
-    let facts = HealthFacts::look_up(&client, &topics, health).await;
+    let facts = HealthFacts::look_up(&client, &topics, health.needs_min_isr()).await;
     let mut found = TopicData { health: facts, ..TopicData::default() };
     topics.retain(|topic| {
         let is_wanted = |partition| health.wants(found.health.judge(topic, partition));
@@ -223,7 +225,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if !health.wants_all() {
         failures = unconfirmed::doubts(&client).await;
     } else {
-        found.is_doubtful = unconfirmed::warn_without_controller(&client, context).await;
+        found.is_doubtful = warn_without_controller(&client, context).await;
     }
     failures.extend(found.health.unjudged.take());
     let rows = topics.iter().map(|topic| TopicRow::of(topic, &found, args));

@@ -6,23 +6,14 @@ mod create;
 pub mod delete;
 pub mod describe;
 mod groups;
-pub mod health;
 pub mod list;
-pub mod measure;
-pub mod min_isr;
 mod offsets;
-pub mod partition_set;
 pub mod producers;
-mod readers;
-pub mod select;
 mod set_rf;
 mod trim;
-pub mod usage;
 
-use super::consume::{self, ConsumeArgs};
-use super::names::TopicNames;
-use super::produce::{self, ProduceArgs};
 use crate::commands::prelude::*;
+use crate::selection::names::TopicNames;
 
 /// Verbs of `kr topic`.
 #[derive(Debug, Subcommand)]
@@ -58,12 +49,6 @@ pub enum TopicCommand {
     /// List topics, or describe the named ones
     #[command(hide = true)]
     Get(GetArgs),
-    /// Same as `kr produce`
-    #[command(hide = true)]
-    Produce(ProduceArgs),
-    /// Same as `kr consume`
-    #[command(hide = true)]
-    Consume(ConsumeArgs),
 }
 
 /// Arguments of `kr topic get`.
@@ -86,7 +71,7 @@ pub async fn run(command: TopicCommand, context: &mut Context) -> Result<Exit, C
         TopicCommand::List(args) => list::run(&args, context).await,
         TopicCommand::Create(args) => create::run(&args, context).await,
         TopicCommand::Describe(args) => describe::run(&args, context).await,
-        TopicCommand::Delete(args) => delete::run(&args, context).await,
+        TopicCommand::Delete(args) => delete::run(args, context).await,
         TopicCommand::AddPartitions(args) => add_partitions::run(&args, context).await,
         TopicCommand::SetRf(args) => set_rf::run(&args, context).await,
         TopicCommand::Config(command) => config::run(command, context).await,
@@ -100,7 +85,5 @@ pub async fn run(command: TopicCommand, context: &mut Context) -> Result<Exit, C
         TopicCommand::Get(GetArgs { names }) => {
             describe::run(&describe::DescribeArgs::of(names), context).await
         }
-        TopicCommand::Produce(args) => produce::run(args, context).await,
-        TopicCommand::Consume(args) => consume::run(args, context).await,
     }
 }

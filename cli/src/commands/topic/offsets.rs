@@ -2,13 +2,13 @@
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_ops::topic::measure;
+use kr_ops::topic::partition_set::PartitionSet;
 use kr_text::local_time::{parse_time, show_time};
 use kr_wire::fetch::IsolationLevel;
 
-use super::measure;
-use super::partition_set::PartitionSet;
-use super::select::TopicSelection;
 use crate::commands::prelude::*;
+use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

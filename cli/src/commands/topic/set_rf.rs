@@ -8,19 +8,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Topic;
+use kr_ops::reassign::execution::{ExecutionOptions, start_reassignments, undo_data};
+use kr_ops::reassign::plan::{Move, PlanCluster, RequestedReplicas, replication};
+use kr_ops::reassign::plan_cluster;
+use kr_ops::review::moves::{PlannedMoves, warn_of_ongoing};
+use kr_ops::topic::measure;
 use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
-use super::measure;
 use crate::commands::prelude::*;
-use crate::commands::reassign::execution::{ExecutionOptions, PlanExecution};
-use crate::commands::reassign::plan_cluster;
-use crate::commands::reassign::review::{self, PlannedMoves};
-use crate::commands::reassign::run::undo_data;
-use crate::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, replication};
+use crate::reassignment::{self, BalanceArg};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -46,7 +45,7 @@ pub struct SetRfArgs {
     topics: Vec<String>,
     /// Balance the number of replicas per broker, or their bytes
     #[arg(long, value_enum, default_value_t)]
-    by: BalanceMeasure,
+    by: BalanceArg,
     /// Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
@@ -114,7 +113,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     let names: BTreeSet<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let factor = usize::from(args.replicas);
-    let moves = replication(&plan_cluster, &names, factor, args.by).map_err(|error| {
+    let moves = replication(&plan_cluster, &names, factor, args.by.into()).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
             .hint("list the brokers with `kr cluster nodes`")
@@ -122,7 +121,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     // If the cluster does not support the request, starting the reassignment reports the error.
     let under_way =
         client.list_reassignments(Some(&measure::all_partitions(&topics))).await.unwrap_or_default();
-    review::warn_of_ongoing(under_way.len(), context);
+    warn_of_ongoing(under_way.len(), context);
     let planned = PlannedMoves {
         moves: &moves,
         plan_cluster: &plan_cluster,
@@ -163,13 +162,6 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     .await
 }
 
-/// Starts the reassignments without waiting for them. Returns the failures.
-async fn start_reassignments(client: &Client, moves: &[Move]) -> Result<Vec<Failure>, CliError> {
-    let wanted: BTreeMap<TopicPartition, Option<Vec<NodeId>>> =
-        moves.iter().map(|change| (change.partition.clone(), Some(change.to.clone()))).collect();
-    Ok(failures(client.alter_reassignments(&wanted).await?))
-}
-
 /// Runs the reassignments with a throttle until they are complete. Returns the failures.
 async fn carry_out(
     client: &Client,
@@ -190,11 +182,8 @@ async fn carry_out(
         only_starts: false,
         interval: POLL_INTERVAL,
     };
-    let mut done = Report::default();
-    PlanExecution { how, client, moves, plan_cluster }
-        .carry_out(&wanted.collect(), &mut done, context)
-        .await?;
-    Ok(done.failures)
+    let work = reassignment::execution(how, client, moves, plan_cluster, context);
+    Ok(work.carry_out(&wanted.collect(), context).await?.failures)
 }
 
 async fn select_topics(

@@ -19,6 +19,7 @@ use crate::args::GlobalArgs;
 use crate::command_runner::CommandRunner;
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
+use crate::context::program::Program;
 use crate::environment::Environment;
 use crate::error::CliError;
 use crate::hint::cluster_options;
@@ -29,6 +30,7 @@ const CONNECT_WAIT: Duration = Duration::from_secs(10);
 
 /// Contexts of the configuration files, which are read again for each request.
 pub(super) struct ConfiguredContexts {
+    program: Program,
     /// Global options without those that select a cluster or log in to it.
     global: GlobalArgs,
     environment: Environment,
@@ -49,7 +51,7 @@ impl ConfiguredContexts {
             utc: given.utc,
             ..GlobalArgs::default()
         };
-        Ok(Self { global, environment, is_read_only, first })
+        Ok(Self { program: context.program, global, environment, is_read_only, first })
     }
 
     fn open(&self, name: &str) -> Result<ClusterAccess, CliError> {
@@ -65,7 +67,7 @@ impl ConfiguredContexts {
             stderr: Box::new(std::io::sink()),
             ..Io::of_process()
         };
-        let mut context = Context::new(global, config, self.environment.clone(), io);
+        let mut context = Context::new(self.program, global, config, self.environment.clone(), io);
         access(&mut context, self.is_read_only).map_err(|mut error| {
             if error.kind == Kind::Refused || error.message.starts_with("sasl.password") {
                 error.hints.insert(0, format!("to type a password, start `kr tui {}`", option("-c", name)));
@@ -129,10 +131,18 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         color: color(config.color, &config.safety),
         is_protected: is_protected(&config.safety),
     };
-    let supervisor = dev_name.and_then(|name| crate::commands::dev::supervisor(context, &name));
+    let supervisor = dev_name.and_then(|name| crate::dev_clusters::supervisor(context, &name));
     let environment = context.environment.clone();
     let registry = context.registry().map_err(|error| with_causes(&error).into());
-    let runner = CommandRunner { global, config, environment, client: client.clone(), registry, supervisor };
+    let runner = CommandRunner {
+        program: context.program,
+        global,
+        config,
+        environment,
+        client: client.clone(),
+        registry,
+        supervisor,
+    };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
 }
 

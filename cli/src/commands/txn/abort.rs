@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use kr_client::admin::{OpenTransaction, TopicPartition, TransactionVerdict};
+use kr_ops::topic::partition_set::parse_partition;
 
 use crate::commands::prelude::*;
-use crate::commands::topic::partition_set::parse_partition;
 
 const EXAMPLES: &str = "\
 Examples:

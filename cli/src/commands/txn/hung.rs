@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, OpenTransaction, TopicPartition, TransactionVerdict};
+use kr_ops::topic::measure::all_partitions;
 use kr_text::duration::{parse_duration, parse_minutes};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::commands::topic::measure::all_partitions;
 
 const EXAMPLES: &str = "\
 Examples:

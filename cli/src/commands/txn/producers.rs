@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use kr_client::admin::TopicPartition;
+use kr_ops::topic::partition_set::parse_partition;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::commands::topic::partition_set::parse_partition;
-use crate::commands::topic::producers;
+use crate::rows::producer;
 
 /// Arguments of `kr txn producers`.
 #[derive(Debug, Args)]
@@ -31,6 +31,6 @@ pub async fn run(args: &ProducersArgs, context: &mut Context) -> Result<Exit, Cl
         successes(described, &mut report.failures).into_iter().map(|(name, _)| name).collect();
     let partitions: BTreeSet<TopicPartition> =
         args.partitions.iter().filter(|partition| found.contains(&*partition.topic)).cloned().collect();
-    report.items = producers::rows(&client, &partitions, args.broker.map(NodeId), &mut report.failures).await;
+    report.items = producer::rows(&client, &partitions, args.broker.map(NodeId), &mut report.failures).await;
     context.show(&report)
 }

@@ -1,19 +1,17 @@
 //! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kr_client::journal::JournalEntry;
 use kr_client::undo::{RegistryChange, UndoData};
+use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
+use kr_ops::undo::value::RestoredValue;
+use kr_ops::undo::{parts, registry, review};
 use kr_registry::Registry;
-use kr_text::shell;
 
-use super::undo_plan::{RestoredValue, UndoPlan};
-use super::{find_change, parts, registry, review};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
-
-/// Maximum number of objects that an error names.
-const NAMES_MAX: usize = 10;
+use crate::journal::entries;
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
@@ -71,43 +69,41 @@ impl From<&RestoredValue> for UndoRow {
 
 /// Runs `kr undo show`.
 pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change(&args.id, context)?;
+    let entry = find_change(&args.id, entries(context)?)?;
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
-        let rows = registry_rows(&registry::select(&entry, urls, context)?, changes).await?;
-        return context.show(&Report::of(rows));
+        let values = registry::values(&select_registry(&entry, urls, context)?, changes).await?;
+        return print(Report::of(values), context);
     }
-    check_cluster(&entry, context).await?;
+    check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    context.show(&Report::of(rows(&parts::read(&client, &undo).await?)))
-}
-
-fn rows(parts: &[(UndoData, UndoPlan)]) -> Vec<UndoRow> {
-    parts.iter().flat_map(|(_, undo_plan)| &undo_plan.steps).map(UndoRow::from).collect()
+    print(Report::of(parts::values(&parts::read(&client, &undo).await?)), context)
 }
 
 /// Runs `kr undo apply`.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change(&args.id, context)?;
+    let entry = find_change(&args.id, entries(context)?)?;
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
-        let selected = registry::select(&entry, urls, context)?;
+        let selected = select_registry(&entry, urls, context)?;
         return apply_to_registry(args, &entry, (&selected, changes), context).await;
     }
-    check_cluster(&entry, context).await?;
+    check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
     let parts = parts::read(&client, &undo).await?;
     let mut report =
-        Report { items: rows(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    check_unchanged(args, &entry, &report.items)?;
+        Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
+    if !args.anyway {
+        check_unchanged(&entry, &report.items)?;
+    }
     let operations: BTreeSet<Operation> =
         parts.iter().flat_map(|(_, plan)| plan.operations.clone()).collect();
     let operations = Vec::from_iter(operations);
-    let plan = review::plan(&entry, &parts, &operations, context).await?;
+    let plan = review::plan(&client, &entry, &parts, &operations, context).await?;
     let undone = Some(entry.id.as_str());
     let is_made =
         change::undo_change(context, &plan, &args.change, undone, &mut report, async |context, report| {
-            send(&client, &parts, false, report).await?;
+            parts::send(&client, &parts, false, report).await?;
             if operations.contains(&Operation::REASSIGN) && !report.items.is_empty() {
                 context.note("replicas are being copied; follow the progress with `kr reassign status`");
             }
@@ -115,33 +111,27 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
         })
         .await?;
     if !is_made {
-        send(&client, &parts, true, &mut report).await?;
+        parts::send(&client, &parts, true, &mut report).await?;
     }
-    context.show(&report)
+    print(report, context)
 }
 
-/// Returns an error if something was changed after the change, unless the user accepts that.
-fn check_unchanged(args: &ApplyArgs, entry: &JournalEntry, rows: &[UndoRow]) -> Result<(), CliError> {
-    let changed: Vec<&str> =
-        rows.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
-    if !changed.is_empty() && !args.anyway {
-        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
-        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
-        return Err(CliError::new(Kind::Refused, message)
-            .hint(format!("compare the values with `kr undo show {}`", entry.id))
-            .hint("undo it anyway with --anyway"));
+/// Returns the selected registry if it is the one with these URLs, on which the change was made.
+fn select_registry(
+    entry: &JournalEntry,
+    urls: &[String],
+    context: &mut Context,
+) -> Result<Registry, CliError> {
+    match context.registry()? {
+        Some(registry) if registry.urls().iter().any(|url| urls.contains(url)) => Ok(registry),
+        _ => {
+            let urls = urls.join(",");
+            let option = kr_text::shell::option("--schema-registry-url", &urls);
+            let message =
+                format!("{} was made on the schema registry {urls}, which is not selected", entry.id);
+            Err(CliError::new(Kind::Refused, message).hint(format!("select its context, or use {option}")))
+        }
     }
-    Ok(())
-}
-
-/// Returns the rows of a change to a schema registry, in the order of the undo.
-async fn registry_rows(selected: &Registry, changes: &[RegistryChange]) -> Result<Vec<UndoRow>, CliError> {
-    let mut rows = Vec::new();
-    for change in changes.iter().rev() {
-        rows.push(UndoRow::from(&registry::compare(selected, change).await?));
-    }
-    Ok(rows)
 }
 
 async fn apply_to_registry(
@@ -150,80 +140,21 @@ async fn apply_to_registry(
     (selected, changes): (&Registry, &[RegistryChange]),
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let items = registry_rows(selected, changes).await?;
-    check_unchanged(args, entry, &items)?;
-    let operations = Vec::from_iter(changes.iter().map(registry::operation).collect::<BTreeSet<_>>());
-    let plan = Plan {
-        risk: if operations.contains(&Operation::SCHEMA_DELETE) { Risk::Lossy } else { Risk::Careful },
-        effects: items.iter().map(|row| format!("{}: {} -> {}", row.target, row.now, row.then)).collect(),
-        ..review::empty_plan(entry, &operations)
-    };
+    let items = registry::values(selected, changes).await?;
+    if !args.anyway {
+        check_unchanged(entry, &items)?;
+    }
+    let operations = registry::operations(changes);
+    let plan = review::registry_plan(entry, &items, &operations);
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     change::undo_change(context, &plan, &args.change, Some(&entry.id), &mut report, async |_, report| {
-        let mut renumbered = BTreeMap::new();
-        for (index, change) in changes.iter().rev().enumerate() {
-            match registry::apply(selected, change, &mut renumbered).await {
-                Ok(()) => {}
-                Err(error) if error.may_have_been_done() => return Err(error.into()),
-                Err(error) => {
-                    let target = report.items.split_off(index).swap_remove(0).target;
-                    report.failures.push(Failure::of_registry(target, &error));
-                    break;
-                }
-            }
-        }
-        Ok(None)
+        registry::send(selected, changes, report).await.map(|()| None)
     })
     .await?;
-    context.show(&report)
+    print(report, context)
 }
 
-/// Undoes the parts up to the first one with a failure. The report then has the failures and the restored values.
-async fn send(
-    client: &Client,
-    parts: &[(UndoData, UndoPlan)],
-    is_dry_run: bool,
-    report: &mut Report<UndoRow>,
-) -> Result<(), CliError> {
-    report.items.clear();
-    for (part, undo_plan) in parts {
-        let failures = UndoPlan::apply(client, part, is_dry_run).await?;
-        let failed: BTreeSet<&String> = failures.iter().map(|failure| &failure.target).collect();
-        let is_restored = |step: &&RestoredValue| {
-            !step.owner.iter().chain([&step.target]).any(|name| failed.contains(name))
-        };
-        report.items.extend(undo_plan.steps.iter().filter(is_restored).map(UndoRow::from));
-        report.failures = failures;
-        if !report.failures.is_empty() {
-            break;
-        }
-    }
-    Ok(())
-}
-
-fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, CliError> {
-    if let Some(by) = &entry.undone_by {
-        return Err(CliError::failed(format!("{} was already undone by {by}", entry.id)));
-    }
-    let undo = entry.ended.as_ref().and_then(|ended| ended.undo.clone());
-    undo.ok_or_else(|| {
-        let message = format!("{} cannot be undone ({})", entry.id, entry.begun.action);
-        CliError::failed(message).hint("list the changes that can be undone with `kr undo list`")
-    })
-}
-
-/// Returns an error unless this is the cluster on which the change was made.
-async fn check_cluster(entry: &JournalEntry, context: &mut Context) -> Result<(), CliError> {
-    let here = cluster_identity(&context.client().await?, &context.environment);
-    match (&entry.begun.cluster_id, &here) {
-        (Some(there), Some(here)) if there != here => {
-            let message = format!("{} was made on cluster {there}, but this is {here}", entry.id);
-            let hint = match &entry.begun.context {
-                Some(name) => format!("select its context: {}", shell::option("--context", name)),
-                None => format!("it was made with -b {}", entry.begun.bootstrap.join(",")),
-            };
-            Err(CliError::new(Kind::Refused, message).hint(hint))
-        }
-        _ => Ok(()),
-    }
+fn print(report: Report<RestoredValue>, context: &mut Context) -> Result<Exit, CliError> {
+    let Report { items, failures, applied } = report;
+    context.show(&Report { items: items.iter().map(UndoRow::from).collect(), failures, applied })
 }

@@ -21,7 +21,7 @@ pub struct DescribeArgs {
     names: Vec<String>,
 }
 
-published_as! { UserRow:
+published_as! { UserRow, UserRow::table:
     UserListRow = "kr.user.list/v1", "user list", "no users with SCRAM credentials";
     UserDescription = "kr.user.describe/v1", "user describe", "no SCRAM credentials";
 }

@@ -5,8 +5,6 @@ mod list;
 mod row;
 mod set;
 
-pub use set::SALT_BYTES;
-
 use kr_kafka::scram::ScramMechanism;
 
 use crate::commands::prelude::*;

@@ -8,6 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kr_client::ErrorCode;
 use kr_client::admin::{CredentialChange, ScramCredential};
 use kr_kafka::scram::ScramMechanism;
+use kr_ops::credentials::new_credential;
 
 use super::Mechanism;
 use crate::commands::prelude::*;
@@ -17,9 +18,6 @@ Examples:
   kr user set audit --generate
   kr user set audit --mechanism scram-sha-256 --iterations 8192 --password-stdin < password.txt
   kr user set audit --dry-run --generate";
-
-/// Length of a salt in bytes, as in Kafka's own tools.
-pub const SALT_BYTES: usize = 26;
 
 /// Number of random bytes in a generated password.
 const PASSWORD_BYTES: usize = 24;
@@ -177,10 +175,7 @@ fn changes(
 ) -> Result<Vec<(String, CredentialChange)>, CliError> {
     let iterations = NonZeroU32::new(args.iterations).ok_or_else(|| CliError::usage("no iterations"))?;
     let change = |mechanism: &ScramMechanism| {
-        let salt = rand::random::<[u8; SALT_BYTES]>().to_vec();
-        let salted_password = mechanism.salted(password, &salt, iterations)?;
-        let change = CredentialChange::Set { mechanism: *mechanism, iterations, salt, salted_password };
-        Some((args.name.clone(), change))
+        Some((args.name.clone(), new_credential(*mechanism, password, iterations)?))
     };
     Ok(mechanisms.iter().filter_map(change).collect())
 }

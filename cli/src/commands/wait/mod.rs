@@ -2,16 +2,14 @@
 //!
 //! If the cluster is unreachable, its conditions are not met yet.
 
-mod condition;
-
 use std::time::{Duration, Instant};
 
 use kr_client::options::Deadline;
+use kr_ops::condition::Condition;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
 
 use crate::commands::prelude::*;
-use condition::Condition;
 
 const HELP: &str = "Conditions:
   isr-full             all replicas of every partition are in sync

@@ -1,19 +1,18 @@
 //! `kr broker can-stop`: checks whether brokers or controllers can be stopped now. Changes nothing.
 //!
-//! [`evidence`] reads the state, and [`StopEffect`] has the rules. If anything is unknown, the answer is never yes.
-
-mod evidence;
+//! [`kr_ops::cluster::stop_evidence`] reads the state, and [`StopEffect`] has the rules.
+//! If anything is unknown, the answer is never yes.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use kr_client::health::StopEffect;
+use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use evidence::Evidence;
 
 const EXAMPLES: &str = "\
 Nodes can be stopped if every partition, also of internal topics, keeps min.insync.replicas in-sync replicas, and the

@@ -10,11 +10,11 @@ use std::collections::BTreeMap;
 use kr_client::admin::{GroupDescription, GroupMember, Position, Positions, Subscription, TopicPartition};
 use kr_wire::ids::Offset;
 
-use super::positions::LagFields;
 use super::select::GroupSelection;
 use super::topology;
-use crate::commands::names::GroupNames;
 use crate::commands::prelude::*;
+use crate::rows::lag::LagFields;
+use crate::selection::names::GroupNames;
 
 const EXAMPLES: &str = "\
 Examples:

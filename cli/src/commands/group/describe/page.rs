@@ -12,8 +12,8 @@
 use std::fmt::Display;
 
 use super::{Description, GroupTopicRow, MemberRow, OffsetRow, Section, tasks};
-use crate::commands::group::positions::lag_cell;
 use crate::output::{Cell, Item, Page, Table};
+use crate::rows::lag::lag_cell;
 use crate::schemas::published;
 
 impl Item for Description {

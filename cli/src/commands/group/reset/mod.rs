@@ -2,34 +2,33 @@
 //! for confirmation, commits the offsets and verifies them.
 //!
 //! Groups with members are rejected, as by the coordinator, because members would overwrite the offsets. Positions are
-//! converted to offsets before anything is committed ([`plan`]).
+//! converted to offsets before anything is committed ([`kr_ops::group::reset`]).
 
 pub mod apply;
-pub mod changes;
 pub mod offset_change;
-pub mod plan;
 mod target;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{Offsets, TopicPartition};
+use kr_client::admin::TopicPartition;
+use kr_ops::group::changeable;
+use kr_ops::group::reset::changes;
+use kr_ops::group::reset::plan::RequestedPosition;
+use kr_ops::group::reset::positions::{
+    FileOffsets, GROUPS_NAMED, Target, positions_in, requested_positions, source, warn_of_new_groups,
+};
+use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
 
-use super::changeable::{self, ChangeableGroup};
-use super::offsets_file::{self, FileOffsets};
+use super::offsets_file;
 use super::select::GroupSelection;
-use super::topics::{self, TopicChoice};
-use crate::commands::names::read_text;
 use crate::commands::prelude::*;
-use crate::spelling;
+use crate::input::read_text;
 use apply::Words;
-use changes::RequestedPositions;
 use offset_change::ResetRow;
-use plan::RequestedPosition;
-use target::Target;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -59,9 +58,6 @@ pub struct ResetArgs {
     change: ChangeArgs,
 }
 
-/// Maximum number of groups that a message lists.
-const GROUPS_NAMED: usize = 5;
-
 /// Selection of partitions.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TopicArgs {
@@ -71,29 +67,6 @@ pub struct TopicArgs {
     /// All topics in which the group has committed offsets
     #[arg(long, conflicts_with = "topics")]
     pub all_topics: bool,
-}
-
-/// Source of the new positions.
-enum Source {
-    /// Position that applies to all partitions.
-    Position(Target),
-    /// Offsets of another group.
-    Group(Offsets),
-    /// Offsets in a file.
-    File(FileOffsets),
-}
-
-impl Source {
-    /// Returns an error if `--topic` selects nothing among the offsets to copy.
-    fn check_choices(&self, choices: &[TopicChoice]) -> Result<(), CliError> {
-        match self {
-            Self::Position(_) => Ok(()),
-            Self::Group(offsets) => topics::check_choices(choices, offsets.keys(), "the other group"),
-            Self::File(file) => {
-                topics::check_choices(choices, file.values().flat_map(BTreeMap::keys), "the file")
-            }
-        }
-    }
 }
 
 /// Runs `kr group reset`.
@@ -118,7 +91,8 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     source.check_choices(&args.topics.topics)?;
     let (standing, mut failures) =
         changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
-    let (wanted, more) = requested_positions(&client, &source, &args.topics, standing).await?;
+    let (wanted, more) =
+        requested_positions(&client, &source, &args.topics.topics, args.topics.all_topics, standing).await?;
     failures.extend(more);
     let (changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
@@ -189,112 +163,10 @@ fn note_unused_groups(file: &FileOffsets, names: &[String], context: &mut Contex
     }
 }
 
-/// Warns about groups that do not exist and will be created, because their names may be misspelled.
-async fn warn_of_new_groups(client: &Client, changes: &[changes::GroupChange], context: &mut Context) {
-    let created = changes.iter().filter(|change| change.state.is_none()).map(|change| change.group.as_str());
-    let created: Vec<&str> = created.collect();
-    if created.is_empty() {
-        return;
-    }
-    // Without the list of groups, only the suggestion is missing.
-    let known = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
-    for name in created.iter().take(GROUPS_NAMED) {
-        context.warn(&format!("warning: group \"{name}\" does not exist: it will be created"));
-        if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
-            context.warn(&format!("hint: did you mean \"{near}\"?"));
-        }
-    }
-    if created.len() > GROUPS_NAMED {
-        let more = counted(created.len() - GROUPS_NAMED, "more group");
-        context.warn(&format!("warning: {more} will be created"));
-    }
-}
-
 /// Returns the groups in a file.
 fn named_in(file: Option<&FileOffsets>) -> Option<Vec<String>> {
     let names: Vec<String> = file?.keys().flatten().cloned().collect();
     (!names.is_empty()).then_some(names)
-}
-
-async fn source(client: &Client, target: Target, file: Option<FileOffsets>) -> Result<Source, CliError> {
-    if let Some(file) = file {
-        return Ok(Source::File(file));
-    }
-    match target {
-        Target::Group(other) => offsets_of_other(client, &other).await.map(Source::Group),
-        position => Ok(Source::Position(position)),
-    }
-}
-
-/// Returns the offsets of another group to copy.
-pub async fn offsets_of_other(client: &Client, other: &str) -> Result<Offsets, CliError> {
-    let group_type = client.describe_group(other).await?.group_type;
-    let standing = BTreeMap::from([(other.to_owned(), ChangeableGroup { group_type, state: None })]);
-    let (mut offsets, failures) = changes::offsets_of(client, &standing).await;
-    if let Some(failure) = failures.into_iter().next() {
-        return Err(CliError::new(failure.kind, failure.message));
-    }
-    let offsets = offsets.remove(other).unwrap_or_default();
-    if offsets.is_empty() {
-        return Err(CliError::new(Kind::Failed, format!("group \"{other}\" has no offsets")));
-    }
-    Ok(offsets)
-}
-
-/// Combines the requested positions with the committed offsets of each group.
-async fn requested_positions(
-    client: &Client,
-    source: &Source,
-    args: &TopicArgs,
-    standing: BTreeMap<String, ChangeableGroup>,
-) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), CliError> {
-    let (offsets, mut failures) = changes::offsets_of(client, &standing).await;
-    let (named, more) = topics::resolve(client, &args.topics).await?;
-    failures.extend(more);
-    // Positions are looked up once for all groups.
-    let mut of_all = BTreeMap::new();
-    if let Source::Position(target) = source {
-        let committed = offsets.values().flat_map(Offsets::keys).filter(|_| args.all_topics);
-        let (positions, more) =
-            positions_in(client, target, &committed.chain(&named).cloned().collect()).await;
-        failures.extend(more);
-        of_all = positions;
-    }
-    let mut wanted = BTreeMap::new();
-    for (group, offsets) in offsets {
-        let Some(standing) = standing.get(&group).cloned() else { continue };
-        let positions = match source {
-            Source::Position(_) if args.all_topics => offsets
-                .keys()
-                .filter_map(|partition| Some((partition.clone(), *of_all.get(partition)?)))
-                .collect(),
-            Source::Position(_) => of_all.clone(),
-            Source::Group(others) => {
-                let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
-                chosen(exactly, args)
-            }
-            Source::File(file) => {
-                let own = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
-                chosen(own.map(|(partition, offset)| (partition.clone(), *offset)), args)
-            }
-        };
-        wanted.insert(group, RequestedPositions { standing, positions, offsets });
-    }
-    Ok((wanted, failures))
-}
-
-/// Returns the offsets of the selected partitions.
-fn chosen(
-    offsets: impl Iterator<Item = (TopicPartition, i64)>,
-    args: &TopicArgs,
-) -> BTreeMap<TopicPartition, RequestedPosition> {
-    let is_chosen = |partition: &TopicPartition| {
-        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
-    };
-    offsets
-        .filter(|(partition, _)| is_chosen(partition))
-        .map(|(partition, offset)| (partition, RequestedPosition::Exactly(offset)))
-        .collect()
 }
 
 /// Requests the same position in each partition.
@@ -310,21 +182,4 @@ pub async fn positions_for_target(
         }
         target => Ok(positions_in(client, &target, partitions).await),
     }
-}
-
-async fn positions_in(
-    client: &Client,
-    target: &Target,
-    partitions: &BTreeSet<TopicPartition>,
-) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
-    let position = match target {
-        Target::Timestamp(ms) => return changes::at_time(client, partitions, *ms).await,
-        Target::Earliest => RequestedPosition::Earliest,
-        Target::Latest => RequestedPosition::Latest,
-        Target::Offset(offset) => RequestedPosition::Exactly(*offset),
-        Target::Shift(by) => RequestedPosition::Shift(*by),
-        // Groups and files come with offsets of their own.
-        Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
-    };
-    (partitions.iter().map(|partition| (partition.clone(), position)).collect(), Vec::new())
 }

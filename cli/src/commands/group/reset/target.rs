@@ -4,31 +4,9 @@
 //! of another group) and `file:FILE` (the offsets in a file, `-` for standard input). `+5` and `-5` are relative to the
 //! committed offset.
 
-use std::path::PathBuf;
-
 use jiff::Timestamp;
+use kr_ops::group::reset::positions::Target;
 use kr_records::log_position::{LogPosition, PositionError};
-
-/// New position of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Target {
-    /// First record.
-    Earliest,
-    /// End of the log.
-    Latest,
-    /// Current position of the group.
-    Current,
-    /// This offset.
-    Offset(i64),
-    /// Committed offset plus this number, which may be negative.
-    Shift(i64),
-    /// First record with at least this timestamp, in milliseconds since 1970.
-    Timestamp(i64),
-    /// Position of another group.
-    Group(String),
-    /// Offsets from a file; `-` is standard input.
-    File(PathBuf),
-}
 
 /// Parses a position.
 pub fn parse(text: &str, now: Timestamp) -> Result<Target, PositionError> {

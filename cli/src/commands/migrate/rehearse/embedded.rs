@@ -5,14 +5,18 @@ use kr_ops::error::Kind;
 use kr_rehearsal::embedded::remove_addresses;
 
 use super::RehearseArgs;
-use crate::commands::dev::{ClusterFromMetadata, up_seeded};
 use crate::commands::migrate::finding::note_skipped;
 use crate::config::secrets;
 use crate::context::Context;
+use crate::dev_clusters::ClusterFromMetadata;
 use crate::error::{CliError, Exit};
 
 /// Starts the cluster.
-pub(super) async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub(super) async fn run(
+    args: RehearseArgs,
+    start_copy: impl AsyncFnOnce(ClusterFromMetadata, &mut Context) -> Result<Exit, CliError>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let inputs = args.inputs.read(context).await?;
     let (_, model) = inputs.require_zookeeper()?;
     let verdict = args.judge(&inputs, context);
@@ -43,5 +47,5 @@ pub(super) async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exi
     drop((inputs, conversion));
     context.note("note: users, ACLs and quotas are stored and shown, but not enforced");
     let RehearseArgs { name, port, detach, .. } = args;
-    up_seeded(ClusterFromMetadata { name, port, detach, metadata, cluster_id }, context).await
+    start_copy(ClusterFromMetadata { name, port, detach, metadata, cluster_id }, context).await
 }

@@ -14,6 +14,7 @@ use kr_migrate::timeline::Step;
 
 use super::inputs::{InputArgs, Inputs};
 use crate::commands::prelude::*;
+use crate::dev_clusters::ClusterFromMetadata;
 
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
 users, ACLs and quotas, and no records. Use it with `kr -c rehearsal`, `kr tui` and your own tools, and stop brokers with
@@ -88,9 +89,13 @@ impl RehearseArgs {
 }
 
 /// Runs `kr migrate rehearse`.
-pub async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(
+    args: RehearseArgs,
+    start_copy: impl AsyncFnOnce(ClusterFromMetadata, &mut Context) -> Result<Exit, CliError>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     match args.kafka.clone() {
         Some(kafka) => real::run(&args, &kafka, context).await,
-        None => embedded::run(args, context).await,
+        None => embedded::run(args, start_copy, context).await,
     }
 }

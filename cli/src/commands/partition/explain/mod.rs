@@ -3,8 +3,6 @@
 //! The log end offset of each replica is requested twice, to distinguish slow replicas from stuck ones. Without
 //! arguments, all unhealthy partitions are explained.
 
-pub(in crate::commands) mod reasons;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -12,19 +10,21 @@ use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::health::{AddedReplicas, BlockingTransaction, MinIsr, Replication};
 use kr_client::{Error, ErrorClass, Route};
+use kr_ops::cluster::unconfirmed;
+use kr_ops::partition::observe::{self, ReplicaRow, Replicas};
+use kr_ops::partition::reasons::{Evidence, Facts, ReplicaObservations, State};
+use kr_ops::report::hidden_failure;
+use kr_ops::topic::health::led_by_answering;
+use kr_ops::topic::measure::config_values;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
 use kr_wire::ids::NodeId;
-use reasons::{Evidence, Facts, ReplicaObservations, State};
 use tokio::time::timeout;
 
 use super::describe::table as replica_table;
-use super::observe::{self, ReplicaRow, Replicas};
 use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
-use crate::commands::topic::health::{hidden_failure, led_by_answering};
-use crate::commands::topic::measure::config_values;
-use crate::commands::unconfirmed;
+use crate::warnings::warn_of;
 
 /// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
 const EXPLAINED_MAX: usize = 20;
@@ -72,7 +72,7 @@ impl Item for PartitionExplanation {
             &lines.collect::<Vec<_>>(),
             &[
                 ("PARTITION", |(row, _)| Cell::text(row.name())),
-                ("STATE", |(row, _)| Cell::text(row.state.name()).styled(row.state.style())),
+                ("STATE", |(row, _)| Cell::text(row.state.name()).styled(style(row.state))),
                 ("CONFIDENCE", |(_, line)| Cell::text(line.confidence.name())),
                 ("FINDING", |(_, line)| Cell::text(&line.finding)),
             ],
@@ -106,7 +106,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         report.failures.extend(silence.doubts);
         return context.show(&report);
     }
-    unconfirmed::warn_of(&silence.doubts, context);
+    warn_of(&silence.doubts, context);
     if !named.partitions.is_empty() {
         let silent = &silence.brokers;
         let mut cluster = Cluster::of(&client, &named, common_brokers(&all, &added), silent).await;
@@ -333,6 +333,15 @@ fn common_brokers(topics: &[Topic], added: &AddedReplicas) -> (usize, Vec<i32>) 
     let all: Vec<BTreeSet<i32>> = sick.map(|sick| sick.missing().map(|node| node.0).collect()).collect();
     let common = all.iter().cloned().reduce(|common, missing| &common & &missing).unwrap_or_default();
     (all.len(), common.into_iter().collect())
+}
+
+/// Returns the style of a state in a table.
+fn style(state: State) -> TextStyle {
+    match state {
+        State::Healthy | State::Reassigning => TextStyle::Good,
+        State::Unconfirmed | State::UnderReplicated => TextStyle::Warning,
+        State::UnderMinIsr | State::Leaderless | State::Blocked => TextStyle::Bad,
+    }
 }
 
 #[cfg(test)]

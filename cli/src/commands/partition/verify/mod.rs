@@ -9,14 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
+use kr_ops::cluster::unconfirmed;
+use kr_ops::topic::measure::{Ends, ReplicaBytes, config_values};
 use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::commands::topic::measure::{Ends, ReplicaBytes, config_values};
-use crate::commands::unconfirmed;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
 
 /// Size of each fetch in bytes.

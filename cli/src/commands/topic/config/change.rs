@@ -1,13 +1,14 @@
-//! `kr topic config set`, `unset`, `append` and `subtract`: arguments and output. [`crate::commands::config::edit`]
+//! `kr topic config set`, `unset`, `append` and `subtract`: arguments and output. [`crate::resource_configs::edit`]
 //! makes the change.
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
+use kr_ops::config::edit::format_value;
+use kr_ops::config::key_change::KeyChange;
 
-use super::super::select::TopicSelection;
-use crate::commands::config;
-use crate::commands::config::edit::{self, ConfigChangeRow, format_value};
-use crate::commands::config::key_change::KeyChange;
 use crate::commands::prelude::*;
+use crate::resource_configs::edit::{self, ConfigChangeRow};
+use crate::resource_configs::pairs;
+use crate::selection::topics::TopicSelection;
 
 /// Examples of `kr topic config set`.
 pub const SET_EXAMPLES: &str = "\
@@ -144,7 +145,7 @@ pub async fn run_pairs(
             None => names.push(given.clone()),
         }
     }
-    let edits = config::edits(&pairs, op)?;
+    let edits = pairs::edits(&pairs, op)?;
     if edits.is_empty() {
         return Err(CliError::usage("specify KEY=VALUE"));
     }

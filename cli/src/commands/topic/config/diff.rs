@@ -3,10 +3,10 @@
 //! Configs that are not set explicitly are ignored, because defaults change between versions.
 
 use kr_client::admin::{ConfigEntry, ConfigSource, ConfigTarget};
+use kr_ops::config::edit;
+use kr_ops::config::key_change::fallback;
 
 use super::topic_override;
-use crate::commands::config::edit;
-use crate::commands::config::key_change::fallback;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr topic config diff`.

@@ -2,8 +2,8 @@
 
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource};
 
-use super::super::select::TopicSelection;
 use crate::commands::prelude::*;
+use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,20 +6,16 @@ pub use topic_file::parse_assignment;
 
 use std::collections::BTreeMap;
 
+use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_client::undo::UndoData;
-use kr_client::{ErrorCode, Route};
-use kr_wire::api::ApiKey;
+use kr_ops::manifest::config_value::in_kafkas_unit;
+use kr_ops::review::topics::{creation_plan, warn_of_min_isr};
+use kr_ops::topic::creation::{self, require_numbers};
 
-use super::measure::{broker_number, caps_min_isr};
-use super::min_isr::{PlannedReplication, warn_of_too_few_replicas};
-use crate::commands::config::refuse_conflicts;
-use crate::commands::config::value::in_kafkas_unit;
-use crate::commands::names::TopicNames;
 use crate::commands::prelude::*;
-
-/// First version of CreateTopics in which the cluster provides defaults (KIP-464, Kafka 2.4).
-const WITH_DEFAULTS: i16 = 4;
+use crate::resource_configs::pairs::refuse_conflicts;
+use crate::selection::names::TopicNames;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -106,13 +102,13 @@ published!(TopicCreateRow, "topic create");
 /// Runs `kr topic create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let topics = wanted_topics(args, context).await?;
-    for (one, other) in topic_file::collisions(&topics) {
+    for (one, other) in creation::collisions(&topics) {
         context.warn(&format!(
             "warning: \"{one}\" and \"{other}\" have the same name in metrics, where . becomes _; use only one of . and _"
         ));
     }
     require_numbers(&context.client().await?, &topics).await?;
-    let plan = plan(&topics);
+    let plan = creation_plan(&topics);
     let client = context.client().await?;
     warn_of_min_isr(&client, &topics, context).await;
     let report = Report::default();
@@ -153,7 +149,7 @@ async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<N
     }
     let names = args.names.read(context)?;
     let mut model = match &args.like {
-        Some(name) => topic_file::like(&context.client().await?, name).await?,
+        Some(name) => creation::like(&context.client().await?, name).await?,
         None => NewTopic::default(),
     };
     model.partitions = args.partitions.or(model.partitions);
@@ -161,67 +157,4 @@ async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<N
     model.assignments = args.assign.as_deref().map_or(Ok(Vec::new()), topic_file::parse_assignment)?;
     model.configs.extend(own);
     Ok(names.into_iter().map(|name| NewTopic { name, ..model.clone() }).collect())
-}
-
-/// Returns an error if the cluster requires the number of partitions and replicas, as before Kafka 2.4. Its own error
-/// message is hard to understand.
-async fn require_numbers(client: &Client, topics: &[NewTopic]) -> Result<(), CliError> {
-    let has_numbers = |topic: &NewTopic| {
-        !topic.assignments.is_empty() || topic.partitions.is_some() && topic.replication_factor.is_some()
-    };
-    if topics.iter().all(has_numbers) {
-        return Ok(());
-    }
-    let newest = client.node_versions(Route::Any).await?.range(ApiKey::CreateTopics as i16);
-    match newest {
-        Some((_, newest)) if newest < WITH_DEFAULTS => {
-            Err(CliError::usage("specify partitions and replicas: these brokers are older than Kafka 2.4")
-                .hint("add -p and -r; older brokers have no defaults"))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Warns of topics with fewer replicas than `min.insync.replicas`. The default of the cluster counts only if the brokers
-/// would reject writes, because small topics are common in clusters whose default is meant for three replicas.
-async fn warn_of_min_isr(client: &Client, topics: &[NewTopic], context: &mut Context) {
-    const KEY: &str = "min.insync.replicas";
-    let inherited: Option<i32> =
-        if caps_min_isr(client).await { None } else { broker_number(client, KEY).await };
-    let min_isr = |topic: &NewTopic| topic.configs.get(KEY).map_or(inherited, |value| value.parse().ok());
-    let replicas = |topic: &NewTopic| {
-        let factor = topic.replication_factor.and_then(|factor| usize::try_from(factor).ok());
-        topic.assignments.iter().map(Vec::len).min().or(factor)
-    };
-    let needs_default = topics.iter().any(|topic| min_isr(topic).is_some() && replicas(topic).is_none());
-    let default: Option<usize> =
-        if needs_default { broker_number(client, "default.replication.factor").await } else { None };
-    let planned = topics.iter().filter_map(|topic| {
-        let (replicas, min_isr) = (replicas(topic).or(default)?, min_isr(topic)?);
-        Some(PlannedReplication { topic: topic.name.clone(), replicas, min_isr })
-    });
-    warn_of_too_few_replicas(context, planned);
-}
-
-fn plan(topics: &[NewTopic]) -> Plan<'static> {
-    let effect = |topic: &NewTopic| {
-        let number = |number: Option<String>| number.unwrap_or_else(|| "the default number of".to_owned());
-        let (partitions, replicas) = match topic.assignments.first() {
-            Some(first) => (Some(topic.assignments.len().to_string()), Some(first.len().to_string())),
-            None => (
-                topic.partitions.map(|count| count.to_string()),
-                topic.replication_factor.map(|count| count.to_string()),
-            ),
-        };
-        let configs = topic.configs.iter().map(|(key, value)| format!(", {key}={value}")).collect::<String>();
-        format!("{}: {} partitions, {} replicas{configs}", topic.name, number(partitions), number(replicas))
-    };
-    Plan {
-        action: format!("create {}", counted(topics.len(), "topic")),
-        operations: &[Operation::TOPIC_CREATE],
-        partitions: 0,
-        risk: Risk::Routine,
-        effects: topics.iter().map(effect).collect(),
-        targets: topics.iter().map(|topic| topic.name.clone()).collect(),
-    }
 }

@@ -11,17 +11,17 @@ use kr_client::admin::{
     ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
-use kr_wire::ids::NodeId;
+use kr_ops::topic::measure::{self, Ends};
 
 use super::config::ConfigRow;
 use super::groups::{self, TopicGroupRow};
-use super::measure::{self, Ends};
-use super::producers::{self, ProducerRow};
-use super::select::TopicSelection;
-use crate::commands::acl::AclRow;
-use crate::commands::names::TopicNames;
 use crate::commands::prelude::*;
-use crate::commands::unconfirmed;
+use crate::rows::acl::AclRow;
+use crate::rows::partition::{PartitionRow, partitions_table};
+use crate::rows::producer::{self, ProducerRow};
+use crate::selection::names::TopicNames;
+use crate::selection::topics::TopicSelection;
+use crate::warnings::warn_without_controller;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -105,56 +105,6 @@ struct ShownSections {
     partitions: bool,
 }
 
-/// A partition; also printed by `kr partition`.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
-pub struct PartitionRow {
-    /// Its index.
-    pub partition: i32,
-    /// The leader; null when there is none.
-    pub leader: Option<i32>,
-    /// The leader's epoch.
-    pub leader_epoch: Option<i32>,
-    /// All replicas, the preferred leader first.
-    pub replicas: Vec<i32>,
-    /// Replicas in sync.
-    pub isr: Vec<i32>,
-    /// Replicas outside the ISR that can lead without data loss (KIP-966); null if not reported.
-    pub eligible_leader_replicas: Option<Vec<i32>>,
-    /// Replicas that were eligible before an unclean shutdown; null if not reported.
-    pub last_known_eligible: Option<Vec<i32>>,
-    /// Replicas that are not alive.
-    pub offline: Vec<i32>,
-    /// Log start offset; null when there is no leader.
-    pub start_offset: Option<i64>,
-    /// The offset after the last record; null when there is no leader.
-    pub end_offset: Option<i64>,
-}
-
-impl PartitionRow {
-    /// Combines the known data of a partition.
-    pub fn of(
-        topic_partition: &TopicPartition,
-        partition: &Partition,
-        ends: &Ends,
-        eligible: Option<&BTreeMap<TopicPartition, EligibleReplicas>>,
-    ) -> Self {
-        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
-        let eligible = eligible.and_then(|all| all.get(topic_partition));
-        Self {
-            partition: partition.id.0,
-            leader: partition.leader.map(|node| node.0),
-            leader_epoch: partition.leader_epoch.map(|epoch| epoch.0),
-            replicas: numbers(&partition.replicas),
-            isr: numbers(&partition.isr),
-            eligible_leader_replicas: eligible.and_then(|e| e.eligible.as_deref()).map(numbers),
-            last_known_eligible: eligible.and_then(|e| e.last_known.as_deref()).map(numbers),
-            offline: numbers(&partition.offline),
-            start_offset: ends.starts.get(topic_partition).map(|offset| offset.0),
-            end_offset: ends.ends.get(topic_partition).map(|offset| offset.0),
-        }
-    }
-}
-
 impl Item for Description {
     const KIND: &'static str = "kr.topic.describe/v1";
 
@@ -171,7 +121,7 @@ impl Item for Description {
             page.gap();
             let rows =
                 items.iter().flat_map(|item| item.partitions.iter().map(|row| (item.name.as_str(), row)));
-            page.table(&tables::partitions(rows));
+            page.table(&partitions_table(rows));
         }
         if items.iter().any(|item| item.groups.is_some()) {
             page.gap();
@@ -181,7 +131,7 @@ impl Item for Description {
         if items.iter().any(|item| item.producers.is_some()) {
             page.gap();
             let rows = items.iter().flat_map(|item| item.producers.iter().flatten());
-            page.table_or(&producers::table(rows), "no idempotent or transactional producers");
+            page.table_or(&producer::table(rows), "no idempotent or transactional producers");
         }
         if items.iter().any(|item| item.acls.is_some()) {
             page.gap();
@@ -196,8 +146,6 @@ impl Item for Description {
 
 published!(Description, "topic describe", "topic get");
 
-pub use tables::partitions as partitions_table;
-
 /// Runs `kr topic describe`.
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
@@ -208,7 +156,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     let facts = Facts::of(&client, &topics, args, &mut report.failures).await?;
     report.items = describe(&topics, facts, args, &mut report.failures);
     if args.wants(Section::Partitions) {
-        unconfirmed::warn_without_controller(&client, context).await;
+        warn_without_controller(&client, context).await;
     }
     context.show(&report)
 }
@@ -260,7 +208,7 @@ impl Facts {
             let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
                 topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
             let partitions: BTreeSet<_> = partitions.into_iter().collect();
-            for row in producers::rows(client, &partitions, None, failures).await {
+            for row in producer::rows(client, &partitions, None, failures).await {
                 by_topic.entry(row.topic.clone()).or_default().push(row);
             }
             facts.producers = Some(by_topic);

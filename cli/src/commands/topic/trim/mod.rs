@@ -13,15 +13,15 @@ use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
 use kr_ops::denied;
 use kr_ops::observer::warn_each;
+use kr_ops::topic::measure::{self, Ends};
+use kr_ops::topic::partition_set::PartitionSet;
+use kr_ops::topic::readers::Reader;
+use kr_ops::topic::usage::known_readers;
 use kr_wire::ids::Offset;
 
-use super::measure::{self, Ends};
-use super::partition_set::PartitionSet;
-use super::readers::Reader;
-use super::select::{TopicSelection, refuse_internal};
-use super::usage::known_readers;
-use crate::commands::names;
 use crate::commands::prelude::*;
+use crate::input::read_text;
+use crate::selection::topics::{TopicSelection, refuse_internal};
 use target::Target;
 
 const EXAMPLES: &str = "\
@@ -158,7 +158,7 @@ async fn targets(
         if !args.topics.is_empty() || args.topics.is_pattern() {
             return Err(CliError::usage("use either topic names or --from-file"));
         }
-        let text = names::read_text(file, context)?;
+        let text = read_text(file, context)?;
         let mut targets = target::read_file(&text)
             .map_err(|error| CliError { message: format!("{file}: {}", error.message), ..error })?;
         let client = context.client().await?;

@@ -1,0 +1,96 @@
+//! Access to the clusters of `kr dev`, which `kr migrate` and `kr tui` use too: their directories, their supervisors, and
+//! temporary clusters.
+
+use std::path::PathBuf;
+
+use kr_devcluster::{
+    Cluster, ClusterDir, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, Up, UpError, is_valid_name, up,
+};
+use kr_ops::error::Kind;
+
+use crate::config::forget_dev_context;
+use crate::context::Context;
+use crate::error::CliError;
+
+/// A new cluster that begins with the metadata of a file.
+pub struct ClusterFromMetadata {
+    /// Its name. An earlier cluster of this name is replaced.
+    pub name: String,
+    /// Port of the first broker.
+    pub port: Option<u16>,
+    /// True if it runs in the background.
+    pub detach: bool,
+    /// The metadata snapshot.
+    pub metadata: PathBuf,
+    /// Id of the cluster that the snapshot comes from.
+    pub cluster_id: Option<String>,
+}
+
+/// Returns the directory of all clusters: `$KR_DATA_DIR`, or the user's data directory.
+pub fn root(context: &Context) -> Result<PathBuf, CliError> {
+    let dir = context.environment.clusters_dir().ok_or_else(|| {
+        CliError::new(Kind::Config, "cannot find the data directory: neither $KR_DATA_DIR nor $HOME is set")
+    })?;
+    std::path::absolute(&dir).map_err(|error| {
+        CliError::new(Kind::Config, format!("{} is not a valid path", dir.display())).caused_by(error)
+    })
+}
+
+/// Returns the directory of a cluster, which may not exist.
+pub fn cluster_directory(context: &Context, name: &str) -> Result<ClusterDir, CliError> {
+    if !is_valid_name(name) {
+        return Err(CliError::usage(format!("\"{name}\" is not a valid cluster name")));
+    }
+    Ok(ClusterDir::of(&root(context)?, name))
+}
+
+/// Returns the supervisor of a cluster, which need not be running.
+pub fn supervisor(context: &Context, name: &str) -> Option<Remote> {
+    cluster_directory(context, name).ok().map(|cluster_dir| Remote::new(cluster_dir.control_socket()))
+}
+
+/// Removes ephemeral clusters whose process was killed, and their contexts.
+pub async fn remove_leftovers(context: &Context) -> Result<(), CliError> {
+    let own_run = context.environment.var(RUN_VARIABLE);
+    for name in kr_devcluster::remove_leftovers(&root(context)?, own_run).await {
+        // This fails only if the configuration is invalid, and then no context was created either.
+        let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &name);
+    }
+    Ok(())
+}
+
+/// Converts an error of the start of a cluster.
+pub fn up_error(error: UpError) -> CliError {
+    let kind = match &error {
+        UpError::Plan(_) => Kind::Usage,
+        UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
+        _ => Kind::Failed,
+    };
+    let hint = error.hint();
+    let error = CliError::new(kind, error.to_string());
+    hint.into_iter().fold(error, CliError::hint)
+}
+
+/// Returns the first name to try for a temporary cluster. The process id alone is not unique, because containers with a
+/// shared data directory may have the same ids. While the name is in use, callers append [`NAME_SUFFIX`].
+pub fn temporary_name() -> String {
+    format!("{RUN_PREFIX}{}", std::process::id())
+}
+
+/// Suffix for the name of a temporary cluster that is already in use.
+pub const NAME_SUFFIX: &str = "-2";
+
+/// Starts a cluster for this process on free ports and under an unused name. The caller ends it with [`Cluster::crash`];
+/// if the process is killed before, the next one deletes the data.
+pub async fn start_temporary(spec: Spec, context: &Context) -> Result<Cluster, CliError> {
+    remove_leftovers(context).await?;
+    let root = root(context)?;
+    let mut spec = Spec { name: temporary_name(), port: Some(0), ephemeral: true, ..spec };
+    loop {
+        match up(&root, &spec).await {
+            Ok(Up::Started(cluster)) => return Ok(cluster),
+            Ok(Up::Running(_)) | Err(UpError::Running(_)) => spec.name.push_str(NAME_SUFFIX),
+            Err(error) => return Err(up_error(error)),
+        }
+    }
+}

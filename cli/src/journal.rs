@@ -1,0 +1,47 @@
+//! Reads the journal, for `kr journal` and `kr undo`.
+
+use kr_client::journal::JournalEntry;
+use kr_ops::error::Kind;
+use kr_text::count::counted;
+
+use crate::context::Context;
+use crate::error::CliError;
+
+/// Returns the changes of the cluster that `-c` or `-b` selects, or all changes without these options.
+pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliError> {
+    let mut entries = entries(context)?;
+    let global = &context.global;
+    if !global.bootstrap_controllers.is_empty() {
+        return Err(
+            CliError::usage("the journal does not record controllers").hint("select a cluster with -c or -b")
+        );
+    }
+    if global.context.is_none() && global.bootstrap.is_empty() {
+        return Ok(entries);
+    }
+    context.config.check_context()?;
+    let name = global.context.as_ref().filter(|_| global.bootstrap.is_empty());
+    let all = entries.len();
+    entries.retain(|entry| {
+        name.is_some() && entry.begun.context.as_ref() == name
+            || entry.begun.bootstrap.iter().any(|server| context.config.bootstrap.value.contains(server))
+    });
+    if entries.len() < all {
+        let others = counted(all - entries.len(), "change");
+        context.note(&format!("not shown: {others} made with other contexts and addresses"));
+    }
+    Ok(entries)
+}
+
+/// Returns all changes in the journal, oldest first.
+pub fn entries(context: &Context) -> Result<Vec<JournalEntry>, CliError> {
+    let Some(journal) = context.journal() else {
+        return Err(CliError::new(
+            Kind::Config,
+            "cannot find the journal: neither $XDG_STATE_HOME nor $HOME is set",
+        ));
+    };
+    journal.entries().map_err(|error| {
+        CliError::failed(format!("cannot read the journal {}", journal.file().display())).caused_by(error)
+    })
+}

@@ -1,0 +1,58 @@
+//! Parts of `kr reassign` that `kr topic set-rf` shares: the option `--by`, and the environment of an execution.
+
+use std::path::PathBuf;
+
+use clap::ValueEnum;
+use kr_client::Client;
+use kr_ops::reassign::execution::{ExecutionOptions, PlanExecution};
+use kr_ops::reassign::plan::{BalanceMeasure, Move, PlanCluster};
+
+use crate::cluster_identity::cluster_identity;
+use crate::context::Context;
+use crate::signals;
+
+/// Returns the file for the previous throttles of a cluster, or `None` without a home directory.
+fn throttle_file(context: &Context, client: &Client) -> Option<PathBuf> {
+    let cluster = cluster_identity(client, &context.environment)?;
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let name: String = cluster.chars().filter(|c| is_plain(*c)).collect();
+    Some(context.environment.state_dir()?.join("throttles").join(format!("{name}.json")))
+}
+
+/// `--by`
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum BalanceArg {
+    /// Number of replicas
+    #[default]
+    Count,
+    /// Bytes on disk
+    Bytes,
+}
+
+impl From<BalanceArg> for BalanceMeasure {
+    fn from(arg: BalanceArg) -> Self {
+        match arg {
+            BalanceArg::Count => Self::Count,
+            BalanceArg::Bytes => Self::Bytes,
+        }
+    }
+}
+
+/// Returns an execution that stops waiting at Ctrl-C, and stores the previous throttles next to the journal.
+pub fn execution<'a>(
+    how: ExecutionOptions,
+    client: &'a Client,
+    moves: &'a [Move],
+    plan_cluster: &'a PlanCluster,
+    context: &Context,
+) -> PlanExecution<'a> {
+    let throttle_file = throttle_file(context, client);
+    PlanExecution {
+        how,
+        client,
+        moves,
+        plan_cluster,
+        throttle_file,
+        interrupted: || Box::pin(signals::interrupted()),
+    }
+}

@@ -1,0 +1,5 @@
+//! Options of the commands that read and write records.
+
+pub mod partitioner;
+pub mod schemas;
+pub mod window;

@@ -1,0 +1,116 @@
+//! Options of `kr consume` and `kr produce` that name the schemas of keys and values.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum, ValueHint};
+use kr_records::schemas::{NamedSchema, RecordField, SchemaChoice, SchemaName};
+use kr_schema::JsonStyle;
+
+use crate::context::Context;
+use crate::error::CliError;
+
+/// Heading of these options in the help.
+pub const HEADING: &str = "Schemas";
+
+/// Schemas of keys and values.
+#[derive(Debug, Default, Args)]
+pub struct RecordSchemaArgs {
+    /// Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
+    value_schema: Option<SchemaName>,
+    /// Schema of the keys, in the same forms
+    #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
+    key_schema: Option<SchemaName>,
+    /// Protobuf message of the values [default: the one that the record names, or the first]
+    #[arg(long, value_name = "MESSAGE", help_heading = HEADING)]
+    value_message: Option<String>,
+    /// Protobuf message of the keys
+    #[arg(long, value_name = "MESSAGE", help_heading = HEADING)]
+    key_message: Option<String>,
+    /// Also search this directory for the imports of a schema file; may be repeated
+    #[arg(short = 'I', long = "include", value_name = "DIR", help_heading = HEADING)]
+    includes: Vec<PathBuf>,
+    /// Spelling of values in JSON [default: readable]
+    #[arg(long, value_enum, value_name = "STYLE", help_heading = HEADING)]
+    json_style: Option<JsonStyleArg>,
+}
+
+/// `--json-style`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum JsonStyleArg {
+    /// Plain unions, exact decimals, and times in ISO 8601
+    Readable,
+    /// Avro's JSON encoding or Protobuf's JSON mapping, as Confluent's console tools use them
+    Standard,
+}
+
+impl RecordSchemaArgs {
+    /// Returns the name of the schema of a field.
+    pub fn schema(&self, field: RecordField) -> Option<&SchemaName> {
+        match field {
+            RecordField::Key => self.key_schema.as_ref(),
+            RecordField::Value => self.value_schema.as_ref(),
+        }
+    }
+
+    /// Returns the name of the Protobuf message of a field.
+    pub fn message(&self, field: RecordField) -> Option<&str> {
+        match field {
+            RecordField::Key => self.key_message.as_deref(),
+            RecordField::Value => self.value_message.as_deref(),
+        }
+    }
+
+    /// Returns true if a schema is named.
+    pub fn names_schema(&self) -> bool {
+        self.key_schema.is_some() || self.value_schema.is_some()
+    }
+
+    /// Returns true if `--json-style` is given.
+    pub fn has_style(&self) -> bool {
+        self.json_style.is_some()
+    }
+
+    /// Returns the spelling of values.
+    pub fn style(&self) -> JsonStyle {
+        match self.json_style {
+            Some(JsonStyleArg::Standard) => JsonStyle::Standard,
+            Some(JsonStyleArg::Readable) | None => JsonStyle::Readable,
+        }
+    }
+
+    /// Rejects options that would have no effect. `has_default` is true if a field can have a schema without its own option.
+    pub fn check(&self, has_default: bool) -> Result<(), CliError> {
+        let is_file = |field| matches!(self.schema(field), Some(SchemaName::File(_)));
+        if !self.includes.is_empty() && !RecordField::BOTH.into_iter().any(is_file) {
+            return Err(CliError::usage("-I needs a file in --value-schema or --key-schema"));
+        }
+        let lacks_schema =
+            |field: &RecordField| self.message(*field).is_some() && self.schema(*field).is_none();
+        match RecordField::BOTH.into_iter().find(lacks_schema).filter(|_| !has_default) {
+            Some(field) => Err(CliError::usage(format!("--{field}-message needs --{field}-schema"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Loads the schema that is named for a field.
+    pub async fn load(
+        &self,
+        field: RecordField,
+        context: &mut Context,
+    ) -> Result<Option<SchemaChoice>, CliError> {
+        Ok(Some(match self.schema(field) {
+            None => return Ok(None),
+            Some(SchemaName::File(path)) => {
+                SchemaChoice::File(kr_registry::files::load(path, &self.includes)?)
+            }
+            Some(SchemaName::Id(id)) => {
+                SchemaChoice::Registered(NamedSchema::of_id(&context.required_registry()?, *id).await?)
+            }
+            Some(SchemaName::Subject(subject, version)) => {
+                let registry = context.required_registry()?;
+                SchemaChoice::Registered(NamedSchema::of_subject(&registry, subject, *version).await?)
+            }
+        }))
+    }
+}

@@ -1,0 +1,66 @@
+//! Changes configs: shows the old and new value of each, asks for confirmation, and prints the result.
+
+use kr_client::admin::ConfigTarget;
+use kr_ops::config::edit::{self, Edits, TargetName};
+use kr_ops::config::entity::name_of;
+use kr_ops::config::key_change::KeyChange;
+use kr_ops::report::{Failure, Report};
+use kr_ops::review::configs;
+
+use crate::args::ChangeArgs;
+use crate::change;
+use crate::context::Context;
+use crate::error::{CliError, Exit};
+use crate::output::Item;
+
+/// Output row of a command that changes configs.
+pub trait ConfigChangeRow: Item {
+    /// Creates the row of a changed config.
+    fn of(change: &KeyChange) -> Self;
+
+    /// Returns the name of a resource for messages and failures.
+    fn name_of(target: &ConfigTarget) -> String {
+        name_of(target)
+    }
+}
+
+/// Changes configs and prints the result, including earlier failures.
+pub async fn run<R: ConfigChangeRow>(
+    edits: Edits,
+    failures: Vec<Failure>,
+    change: &ChangeArgs,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let Report { items, failures, applied } =
+        change_configs(edits, failures, R::name_of, change, context).await?;
+    let items = items.iter().map(R::of).collect();
+    context.show(&Report { items, failures, applied })
+}
+
+async fn change_configs(
+    edits: Edits,
+    failures: Vec<Failure>,
+    name: TargetName,
+    change: &ChangeArgs,
+    context: &mut Context,
+) -> Result<Report<KeyChange>, CliError> {
+    let client = context.client().await?;
+    edit::require_incremental(&client).await?;
+    let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
+    edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
+    let pending = edit::to_send(&report.items);
+    if pending.is_empty() {
+        return Ok(report);
+    }
+    let risk = configs::review(&client, &report.items, context).await;
+    let operations = edit::operations(pending.iter().map(|(target, _)| target));
+    let plan = edit::plan(&report.items, name, &operations, risk);
+    let is_made = change::carry_out(context, &plan, change, &mut report, async |context, report| {
+        edit::send(&client, &pending, name, report, context).await.map(|()| None)
+    })
+    .await?;
+    if !is_made {
+        edit::validate(&client, &pending, name, &mut report).await?;
+    }
+    Ok(report)
+}

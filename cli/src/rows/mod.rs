@@ -1,0 +1,8 @@
+//! Rows and tables that several commands print.
+
+pub mod acl;
+pub mod feature_range;
+pub mod journal;
+pub mod lag;
+pub mod partition;
+pub mod producer;

@@ -1,0 +1,97 @@
+//! Output of a partition with its replicas and offsets.
+
+use std::collections::BTreeMap;
+
+use kr_client::admin::{EligibleReplicas, TopicPartition};
+use kr_client::cluster_view::Partition;
+use kr_ops::topic::measure::Ends;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::output::{Cell, Table, TextStyle};
+
+/// A partition; also printed by `kr partition`.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct PartitionRow {
+    /// Its index.
+    pub partition: i32,
+    /// The leader; null when there is none.
+    pub leader: Option<i32>,
+    /// The leader's epoch.
+    pub leader_epoch: Option<i32>,
+    /// All replicas, the preferred leader first.
+    pub replicas: Vec<i32>,
+    /// Replicas in sync.
+    pub isr: Vec<i32>,
+    /// Replicas outside the ISR that can lead without data loss (KIP-966); null if not reported.
+    pub eligible_leader_replicas: Option<Vec<i32>>,
+    /// Replicas that were eligible before an unclean shutdown; null if not reported.
+    pub last_known_eligible: Option<Vec<i32>>,
+    /// Replicas that are not alive.
+    pub offline: Vec<i32>,
+    /// Log start offset; null when there is no leader.
+    pub start_offset: Option<i64>,
+    /// The offset after the last record; null when there is no leader.
+    pub end_offset: Option<i64>,
+}
+
+impl PartitionRow {
+    /// Combines the known data of a partition.
+    pub fn of(
+        topic_partition: &TopicPartition,
+        partition: &Partition,
+        ends: &Ends,
+        eligible: Option<&BTreeMap<TopicPartition, EligibleReplicas>>,
+    ) -> Self {
+        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
+        let eligible = eligible.and_then(|all| all.get(topic_partition));
+        Self {
+            partition: partition.id.0,
+            leader: partition.leader.map(|node| node.0),
+            leader_epoch: partition.leader_epoch.map(|epoch| epoch.0),
+            replicas: numbers(&partition.replicas),
+            isr: numbers(&partition.isr),
+            eligible_leader_replicas: eligible.and_then(|e| e.eligible.as_deref()).map(numbers),
+            last_known_eligible: eligible.and_then(|e| e.last_known.as_deref()).map(numbers),
+            offline: numbers(&partition.offline),
+            start_offset: ends.starts.get(topic_partition).map(|offset| offset.0),
+            end_offset: ends.ends.get(topic_partition).map(|offset| offset.0),
+        }
+    }
+}
+
+/// Table of partitions.
+pub fn partitions_table<'a>(rows: impl IntoIterator<Item = (&'a str, &'a PartitionRow)>) -> Table {
+    Table::of_items(
+        &rows.into_iter().collect::<Vec<_>>(),
+        &[
+            ("TOPIC", |(topic, _)| Cell::text(topic)),
+            ("PARTITION", |(_, row)| Cell::number(row.partition)),
+            ("LEADER", |(_, row)| match row.leader {
+                Some(leader) => Cell::number(leader),
+                None => Cell::text("none").styled(TextStyle::Bad),
+            }),
+            ("EPOCH", |(_, row)| Cell::maybe(row.leader_epoch)),
+            ("REPLICAS", |(_, row)| Cell::list(&row.replicas)),
+            ("ISR", |(_, row)| {
+                Cell::list(&row.isr).styled_if(row.isr.len() < row.replicas.len(), TextStyle::Warning)
+            }),
+            ("ELR", |(_, row)| Cell::text(eligible(row))),
+            ("OFFLINE", |(_, row)| Cell::list(&row.offline)),
+            ("START", |(_, row)| Cell::maybe(row.start_offset)),
+            ("END", |(_, row)| Cell::maybe(row.end_offset)),
+        ],
+    )
+}
+
+/// Formats the eligible leader replicas, and those that were eligible before an unclean shutdown: `2 (last known 3)`.
+fn eligible(row: &PartitionRow) -> String {
+    let known = row.last_known_eligible.as_deref().filter(|nodes| !nodes.is_empty());
+    let now = match row.eligible_leader_replicas.as_deref() {
+        None | Some([]) => "-".to_owned(),
+        Some(nodes) => comma_separated(nodes),
+    };
+    known.map_or(now.clone(), |known| format!("{now} (last known {})", comma_separated(known)))
+}

@@ -1,0 +1,6 @@
+//! Arguments that select topics, groups, brokers and partitions, for all commands that take them.
+
+pub mod brokers;
+pub mod health;
+pub mod names;
+pub mod topics;

@@ -1,0 +1,87 @@
+//! Names on the command line: as arguments, with `-t` or `-g`, or as lines of standard input with `-`.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+
+use crate::context::Context;
+use crate::error::CliError;
+use crate::input::read_text;
+
+/// Topics by name.
+#[derive(Clone, Debug, Default, Args)]
+pub struct TopicNames {
+    /// Topic names; `-` reads them from standard input
+    #[arg(value_name = "TOPIC")]
+    names: Vec<String>,
+    /// Same as TOPIC
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true)]
+    topics: Vec<String>,
+}
+
+impl TopicNames {
+    /// Creates the list from existing names.
+    pub fn of(names: Vec<String>) -> Self {
+        Self { names, topics: Vec::new() }
+    }
+
+    /// Returns all names in order, each once.
+    pub fn read(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
+        read(self.names.iter().chain(&self.topics), "topic", context)
+    }
+
+    /// Returns true if no name was given.
+    pub fn is_empty(&self) -> bool {
+        self.names.is_empty() && self.topics.is_empty()
+    }
+}
+
+/// Groups by name.
+#[derive(Clone, Debug, Default, Args)]
+pub struct GroupNames {
+    /// Group names; `-` reads them from standard input
+    #[arg(value_name = "GROUP")]
+    names: Vec<String>,
+    /// Same as GROUP
+    #[arg(short = 'g', long = "group", value_name = "GROUP", hide = true)]
+    groups: Vec<String>,
+}
+
+impl GroupNames {
+    /// Returns all names in order, each once.
+    pub fn read(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
+        read(self.names.iter().chain(&self.groups), "group", context)
+    }
+
+    /// Returns true if no name was given.
+    pub fn is_empty(&self) -> bool {
+        self.names.is_empty() && self.groups.is_empty()
+    }
+
+    /// Number of given names; `-` counts as one but can stand for more.
+    pub fn count(&self) -> usize {
+        self.names.iter().chain(&self.groups).map(|name| if name == "-" { 2 } else { 1 }).sum()
+    }
+}
+
+fn read<'a>(
+    given: impl Iterator<Item = &'a String>,
+    noun: &str,
+    context: &mut Context,
+) -> Result<Vec<String>, CliError> {
+    let mut names: Vec<String> = Vec::new();
+    for name in given {
+        names.extend(if name == "-" { lines(context)? } else { vec![name.clone()] });
+    }
+    let mut seen = BTreeSet::new();
+    names.retain(|name| seen.insert(name.clone()));
+    if names.is_empty() {
+        return Err(CliError::usage(format!("specify a {noun}")));
+    }
+    Ok(names)
+}
+
+fn lines(context: &mut Context) -> Result<Vec<String>, CliError> {
+    let text = read_text("-", context)?;
+    Ok(kr_text::names::parse(&text).collect())
+}

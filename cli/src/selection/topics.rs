@@ -1,0 +1,151 @@
+//! Selection of topics: literal names, or patterns if requested by an option.
+//!
+//! A name is never interpreted as a pattern by default, because `.` is common in topic names and matches any character
+//! in a regular expression. Regular expressions must match the whole name, and the matching topics are printed before
+//! they are used.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use kr_client::Error;
+use kr_client::cluster_view::Topic;
+use kr_ops::error::Kind;
+use kr_ops::report::{Failure, successes};
+use kr_ops::topic::pattern::NamePattern;
+use kr_wire::ids::{TopicId, parse_uuid_text};
+
+use super::names::TopicNames;
+use crate::context::Context;
+use crate::error::CliError;
+
+/// Maximum number of matching names that are printed.
+const PRINTED_NAMES_MAX: usize = 20;
+
+/// Topics by name, by pattern or by id.
+#[derive(Clone, Debug, Default, Args)]
+pub struct TopicSelection {
+    #[command(flatten)]
+    names: TopicNames,
+    /// Treat names as regular expressions that match whole names
+    #[arg(long, conflicts_with = "prefix")]
+    regex: bool,
+    /// Treat names as name prefixes
+    #[arg(long)]
+    prefix: bool,
+}
+
+/// Selected topics, or the reasons why they were not found.
+pub type Selected = Vec<(String, Result<Topic, Error>)>;
+
+impl TopicSelection {
+    /// Selects topics by names that the command has already parsed.
+    pub fn of(names: Vec<String>, regex: bool, prefix: bool) -> Self {
+        Self { names: TopicNames::of(names), regex, prefix }
+    }
+
+    /// Selects topics by their literal names.
+    pub fn named(names: TopicNames) -> Self {
+        Self { names, regex: false, prefix: false }
+    }
+
+    /// Returns the selected topics. Patterns match internal topics only if `with_internal` is true; literal names
+    /// always do.
+    pub async fn find(&self, context: &mut Context, with_internal: bool) -> Result<Selected, CliError> {
+        let names = self.names.read(context)?;
+        let client = context.client().await?;
+        if !self.regex && !self.prefix {
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            return Ok(client.describe_topics(&names).await?);
+        }
+        let patterns = names
+            .iter()
+            .map(|name| NamePattern::read(name, self.regex, self.prefix))
+            .collect::<Result<Vec<_>, _>>()?;
+        let mut topics = client.list_topics().await?;
+        let matches = |topic: &Topic| patterns.iter().any(|pattern| pattern.matches(&topic.name));
+        topics.retain(|topic| matches(topic) && (with_internal || !topic.is_internal));
+        print_matched_topics(context, &topics);
+        Ok(topics.into_iter().map(|topic| (topic.name.clone(), Ok(topic))).collect())
+    }
+
+    /// Returns the selected topics and those with these ids, each once.
+    pub async fn find_with_ids(
+        &self,
+        ids: &[String],
+        context: &mut Context,
+        with_internal: bool,
+    ) -> Result<Selected, CliError> {
+        if ids.is_empty() {
+            return self.find(context, with_internal).await;
+        }
+        let mut found = if self.is_empty() { Vec::new() } else { self.find(context, with_internal).await? };
+        let client = context.client().await?;
+        for (id, name) in client.topic_names(&parse_ids(ids)?).await? {
+            match name {
+                Ok(name) => found.extend(client.describe_topics(&[&name]).await?),
+                Err(error) => found.push((id.to_string(), Err(error))),
+            }
+        }
+        let mut seen = BTreeSet::new();
+        found.retain(|(name, _)| seen.insert(name.clone()));
+        Ok(found)
+    }
+
+    /// Returns the selected topics that exist. Failures of the others are added to the list.
+    pub async fn find_existing(
+        &self,
+        context: &mut Context,
+        with_internal: bool,
+        failures: &mut Vec<Failure>,
+    ) -> Result<Vec<Topic>, CliError> {
+        let found = successes(self.find(context, with_internal).await?, failures);
+        Ok(found.into_iter().map(|(_, topic)| topic).collect())
+    }
+
+    /// Returns true if nothing was specified.
+    pub fn is_empty(&self) -> bool {
+        self.names.is_empty()
+    }
+
+    /// Returns true if the names are patterns.
+    pub fn is_pattern(&self) -> bool {
+        self.regex || self.prefix
+    }
+}
+
+/// Prints the topics that matched a pattern.
+fn print_matched_topics(context: &mut Context, topics: &[Topic]) {
+    let mut names: Vec<&str> =
+        topics.iter().take(PRINTED_NAMES_MAX).map(|topic| topic.name.as_str()).collect();
+    let more = format!("and {} more", topics.len().saturating_sub(PRINTED_NAMES_MAX));
+    if topics.len() > PRINTED_NAMES_MAX {
+        names.push(&more);
+    }
+    let line = match topics.len() {
+        0 => "matched no topics".to_owned(),
+        1 => format!("matched 1 topic: {}", names.join(", ")),
+        count => format!("matched {count} topics: {}", names.join(", ")),
+    };
+    context.note(&line);
+}
+
+/// Parses the ids of topics.
+fn parse_ids(ids: &[String]) -> Result<Vec<TopicId>, CliError> {
+    let parse = |text: &String| {
+        parse_uuid_text(text).map(TopicId).ok_or_else(|| {
+            CliError::usage(format!("\"{text}\" is not the id of a topic"))
+                .hint("an id has 22 characters; `kr topic describe` shows it")
+        })
+    };
+    ids.iter().map(parse).collect()
+}
+
+/// Returns an error if the topic is an internal one.
+pub fn refuse_internal(topic: &Topic, what_is_lost: &str) -> Result<(), CliError> {
+    if !topic.is_internal {
+        return Ok(());
+    }
+    let message = format!("\"{}\" is an internal topic of Kafka", topic.name);
+    Err(CliError::new(Kind::Refused, message)
+        .hint(format!("{what_is_lost}; use --include-internal to do it anyway")))
+}

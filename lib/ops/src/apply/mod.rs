@@ -1,0 +1,50 @@
+//! Makes a cluster match cluster files.
+//!
+//! 1. [`crate::cluster_state`] reads the cluster, and [`crate::manifest::plan`] computes the changes.
+//! 2. [`review`] validates them and determines their risk, and [`own_access`] refuses a lockout.
+//! 3. The caller asks for confirmation.
+//! 4. [`send`] sends them stage by stage, with the requests of [`batch`].
+
+pub mod batch;
+pub mod own_access;
+pub mod passwords;
+pub mod positions;
+pub mod replicas;
+pub mod review;
+pub mod send;
+
+use std::collections::BTreeSet;
+
+use kr_text::count::counted;
+
+use crate::manifest::plan::{Change, ChangePlan};
+use crate::manifest::{Object, Section};
+use crate::observer::Observer;
+
+/// Tells the user about what changes only on request: passwords, and the objects that `--prune` deletes.
+pub fn note_omissions(plan: &ChangePlan, observer: &mut dyn Observer) {
+    if plan.uncompared_passwords > 0 {
+        let users = counted(plan.uncompared_passwords, "user");
+        observer.note(format!("not compared: the password of {users}; `kr apply --reset-passwords` sets it"));
+    }
+    let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
+    if !objects.is_empty() {
+        let objects = count_objects(&objects);
+        observer
+            .note(format!("in the scope but not in the files: {objects}; to delete, run `kr apply --prune`"));
+    }
+}
+
+/// Counts objects by section: `2 topics, 1 ACL`.
+pub fn count_objects(objects: &BTreeSet<Object>) -> String {
+    let nouns = [
+        (Section::Topics, "topic"),
+        (Section::Acls, "ACL"),
+        (Section::Quotas, "quota"),
+        (Section::Users, "user"),
+    ];
+    let counts =
+        nouns.map(|(section, noun)| (objects.iter().filter(|o| o.section() == section).count(), noun));
+    let present = counts.into_iter().filter(|(count, _)| *count > 0);
+    present.map(|(count, noun)| counted(count, noun)).collect::<Vec<_>>().join(", ")
+}

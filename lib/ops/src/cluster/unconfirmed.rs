@@ -1,0 +1,106 @@
+//! Finds brokers that are listed as alive but do not respond or have outdated metadata.
+//!
+//! A broker reports its own metadata. If there is no controller, or the broker is cut off from it, it continues to
+//! report a healthy cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use kr_client::versions::NodeVersions;
+use kr_client::{Client, ErrorClass, Route};
+use kr_text::causes::with_causes;
+use kr_wire::ids::NodeId;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::report::Failure;
+
+/// Maximum time to wait for one broker.
+const NODE_WAIT: Duration = Duration::from_secs(2);
+/// Maximum time to wait for the active controller, long enough to ask a second broker when the first is silent.
+const CONTROLLER_WAIT: Duration = Duration::from_secs(2);
+/// Maximum number of metadata records that a broker may lag behind the others. An idle log grows by two records per
+/// second, a busy one by some hundreds at once.
+const BEHIND: i64 = 1000;
+
+/// Results of the requests to all brokers.
+#[derive(Debug, Default)]
+pub struct UnconfirmedState {
+    /// Brokers that are listed as alive but do not respond.
+    pub brokers: BTreeSet<NodeId>,
+    /// Reasons to doubt a good report on replicas: a failure for each broker that cannot confirm it, and one if there
+    /// is no controller to change it.
+    pub doubts: Vec<Failure>,
+}
+
+/// Returns the reasons to doubt a good report on replicas.
+pub async fn doubts(client: &Client) -> Vec<Failure> {
+    find_unconfirmed_state(client).await.doubts
+}
+
+/// Returns a reason to doubt if no controller responds. Clusters that do not support the request for the quorum cause no
+/// doubt.
+pub async fn without_controller(client: &Client) -> Option<Failure> {
+    match timeout(client.patience(CONTROLLER_WAIT), client.describe_quorum()).await {
+        Ok(Ok(quorum)) if quorum.leader.is_some() => return None,
+        Ok(Err(error)) if !matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary) => {
+            return None;
+        }
+        _ => {}
+    }
+    Some(unconfirmed_failure(
+        "quorum",
+        "no controller answers: leaders and in-sync replicas may be outdated".to_owned(),
+    ))
+}
+
+fn unconfirmed_failure(target: impl Into<String>, message: String) -> Failure {
+    Failure::new("STALE", target, message).hint("see `kr doctor`")
+}
+
+/// Requests the API versions of all brokers at once, and waits at most `wait` for each.
+pub async fn versions(
+    client: &Client,
+    brokers: impl IntoIterator<Item = NodeId>,
+    wait: Duration,
+) -> BTreeMap<NodeId, Result<NodeVersions, String>> {
+    let mut asked = JoinSet::new();
+    for id in brokers {
+        let client = client.clone();
+        asked.spawn(async move {
+            let answer = match timeout(wait, client.node_versions_now(Route::Broker(id))).await {
+                Ok(answer) => answer.map_err(|error| with_causes(&error)),
+                Err(_) => Err(no_answer_within(wait)),
+            };
+            (id, answer)
+        });
+    }
+    asked.join_all().await.into_iter().collect()
+}
+
+/// Formats a timeout with a precision of a tenth of a second.
+pub fn no_answer_within(wait: Duration) -> String {
+    format!("no answer within {:.1} s", wait.as_secs_f32())
+}
+
+/// Sends a simple request to every broker and to the controller.
+pub async fn find_unconfirmed_state(client: &Client) -> UnconfirmedState {
+    let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+    let (answers, without_controller) =
+        tokio::join!(versions(client, brokers, client.patience(NODE_WAIT)), without_controller(client));
+    let silent = answers.iter().filter(|(_, answer)| answer.is_err()).map(|(id, _)| *id).collect();
+    let newest = answers.values().flatten().filter_map(|versions| versions.finalized_epoch).max();
+    let of_broker = |(id, answer): (NodeId, Result<NodeVersions, String>)| {
+        let why = match answer {
+            Err(_) => "does not answer: the state of its replicas, as reported by others, may be outdated"
+                .to_owned(),
+            Ok(versions) => {
+                let behind = newest? - versions.finalized_epoch?;
+                (behind > BEHIND).then(|| format!("is {behind} metadata records behind the others"))?
+            }
+        };
+        Some(unconfirmed_failure(format!("broker {id}"), format!("broker {id} {why}")))
+    };
+    let doubts = answers.into_iter().filter_map(of_broker).chain(without_controller).collect();
+    UnconfirmedState { brokers: silent, doubts }
+}

@@ -1,0 +1,181 @@
+//! Reads a cluster into the form of a cluster file, for `kr export`, `kr diff FILE` and `kr apply`.
+//!
+//! A section or the configs of a topic that cannot be read are absent in the result, which means unknown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{
+    Acl, AclFilter, AclOperation, ConfigDetail, ConfigSource, ConfigTarget, Listing, PatternType, Permission,
+    ResourceType, TopicPartition,
+};
+use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
+use kr_kafka::scram::ScramMechanism;
+
+use crate::manifest::plan::ClusterState;
+use crate::manifest::{Manifest, Object, Section, Topic, User};
+use crate::report::{Failure, successes};
+
+/// Result of reading a cluster.
+#[derive(Debug, Default)]
+pub struct ClusterRead {
+    /// Objects that were read.
+    pub content: Manifest,
+    /// Parts that could not be read, by section.
+    pub failures: Vec<(Section, Failure)>,
+    /// Sections that the cluster does not have, such as ACLs without an authorizer, with the cause.
+    pub unsupported: Vec<(Section, Failure)>,
+}
+
+impl ClusterRead {
+    /// Reads these sections, without internal topics. `needs_configs` selects the topics whose configs are read.
+    pub async fn of(client: &Client, sections: &[Section], needs_configs: impl Fn(&str) -> bool) -> Self {
+        let wants = |section| sections.contains(&section);
+        let mut config_failures = Vec::new();
+        let (topics, acls, quotas, users) = tokio::join!(
+            only_if(wants(Section::Topics), topics(client, needs_configs, &mut config_failures)),
+            only_if(wants(Section::Acls), acls(client)),
+            only_if(wants(Section::Quotas), client.list_quotas()),
+            only_if(wants(Section::Users), users(client)),
+        );
+        let mut read = Self::default();
+        read.content.topics = read.known(Section::Topics, topics);
+        read.content.acls = read.known(Section::Acls, acls);
+        read.content.quotas = read.known(Section::Quotas, quotas);
+        read.content.users = read.known(Section::Users, users);
+        read.failures.extend(config_failures.into_iter().map(|failure| (Section::Topics, failure)));
+        read
+    }
+
+    fn known<T>(&mut self, section: Section, result: Result<Option<T>, Error>) -> Option<T> {
+        result.unwrap_or_else(|error| {
+            let is_absent = is_unsupported(&error) || error.code() == Some(ErrorCode::SECURITY_DISABLED);
+            let list = if is_absent { &mut self.unsupported } else { &mut self.failures };
+            list.push((section, Failure::of(section.name(), &error)));
+            None
+        })
+    }
+}
+
+/// Returns true if the cluster does not support the request.
+pub fn is_unsupported(error: &Error) -> bool {
+    matches!(error, Error::Unsupported { .. }) || error.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
+}
+
+async fn only_if<T>(
+    is_wanted: bool,
+    read: impl Future<Output = Result<T, Error>>,
+) -> Result<Option<T>, Error> {
+    if is_wanted { read.await.map(Some) } else { Ok(None) }
+}
+
+/// Reads what is needed to compare a cluster with files. The failures name the declared parts that are unknown.
+pub async fn read_to_compare(
+    client: &Client,
+    wanted: &Manifest,
+    prunes: bool,
+) -> (ClusterState, Vec<Failure>) {
+    let sections: Vec<Section> = Section::ALL.into_iter().filter(|section| wanted.has(*section)).collect();
+    let needs_configs = |name: &str| match wanted.topics.as_ref().and_then(|topics| topics.get(name)) {
+        Some(topic) => topic.configs.is_some(),
+        // An undo needs them.
+        None => prunes && wanted.scope.may_prune(&Object::Topic(name.to_owned())),
+    };
+    let ClusterRead { content, failures, unsupported } =
+        ClusterRead::of(client, &sections, needs_configs).await;
+    let is_declared = |section: &Section| match section {
+        Section::Topics => true,
+        Section::Acls => wanted.acls.iter().flatten().next().is_some(),
+        Section::Quotas => wanted.quotas.iter().flatten().next().is_some(),
+        Section::Users => wanted.users.iter().flatten().next().is_some(),
+    };
+    let unsupported = unsupported.into_iter().filter(|(section, _)| is_declared(section));
+    let mut failures: Vec<Failure> =
+        failures.into_iter().chain(unsupported).map(|(_, failure)| failure).collect();
+    let mut state = ClusterState { content, hidden_topics: BTreeSet::new() };
+    let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else {
+        return (state, failures);
+    };
+    if wanted.scope.included.contains_key(&Section::Topics) {
+        // The client reports the gap if the list may lack topics of the scope.
+        client.hidden(Listing::Topics).await;
+    }
+    let unlisted: Vec<&str> =
+        declared.keys().filter(|name| !listed.contains_key(*name)).map(String::as_str).collect();
+    match client.hidden_topics(&unlisted).await {
+        Ok(hidden) => {
+            let code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+            let denied = |name: &String| {
+                Failure::of(name, &Error::broker(Attempt::on_topic("find", name), code, None))
+            };
+            failures.extend(hidden.iter().map(denied));
+            state.hidden_topics = hidden;
+        }
+        Err(error) => {
+            failures.push(Failure::of(Section::Topics.name(), &error));
+            state.content.topics = None;
+        }
+    }
+    (state, failures)
+}
+
+async fn topics(
+    client: &Client,
+    needs_configs: impl Fn(&str) -> bool,
+    failures: &mut Vec<Failure>,
+) -> Result<BTreeMap<String, Topic>, Error> {
+    let mut listed = client.visible_topics().await?;
+    listed.retain(|topic| !topic.is_internal);
+    // A partition that is being reassigned lists its old and its new replicas, of which some are not in sync yet.
+    let may_move = listed.iter().flat_map(|topic| &topic.partitions).any(|p| p.isr.len() < p.replicas.len());
+    let moving =
+        if may_move { client.list_reassignments(None).await.unwrap_or_default() } else { BTreeMap::new() };
+    let topic = |topic: &cluster_view::Topic| {
+        let replicas = |partition: &cluster_view::Partition| -> Vec<i32> {
+            let target =
+                moving.get(&TopicPartition::new(topic.name.as_str(), partition.id)).map(|m| m.target());
+            target.as_ref().unwrap_or(&partition.replicas).iter().map(|node| node.0).collect()
+        };
+        (topic.name.clone(), Topic::assigned(topic.partitions.iter().map(replicas).collect()))
+    };
+    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect();
+    let targets: Vec<ConfigTarget> =
+        topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
+    for (target, configs) in
+        successes(client.describe_all_configs(&targets, ConfigDetail::default()).await?, failures)
+    {
+        let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
+        if let Some(topic) = topics.get_mut(&target.resource().1) {
+            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect());
+        }
+    }
+    Ok(topics)
+}
+
+/// Returns the ACLs. One with a value that this version does not know makes the whole section unknown.
+async fn acls(client: &Client) -> Result<BTreeSet<Acl>, Error> {
+    let acls = client.list_acls(&AclFilter::default()).await?;
+    let is_known = |acl: &&Acl| {
+        ResourceType::KNOWN.contains(&acl.resource_type)
+            && PatternType::KNOWN.contains(&acl.pattern)
+            && AclOperation::KNOWN.contains(&acl.operation)
+            && Permission::KNOWN.contains(&acl.permission)
+    };
+    match acls.iter().find(|acl| !is_known(acl)) {
+        Some(acl) => Err(Error::Records {
+            what: "read the ACLs".to_owned(),
+            reason: format!("this version of kr does not know a value in '{acl}'"),
+        }),
+        None => Ok(acls.into_iter().collect()),
+    }
+}
+
+async fn users(client: &Client) -> Result<BTreeMap<String, User>, Error> {
+    let mut users = BTreeMap::new();
+    for (name, credentials) in client.describe_users(None).await? {
+        let credentials = credentials?.into_iter().filter_map(|credential| {
+            Some((ScramMechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
+        });
+        users.insert(name, User { credentials: credentials.collect(), password: None });
+    }
+    Ok(users)
+}

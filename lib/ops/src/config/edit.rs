@@ -1,0 +1,302 @@
+//! Changes single configs of any resource: predicts the new values, sends the edits, and verifies the values that the
+//! cluster reports.
+//!
+//! Only IncrementalAlterConfigs is used (KIP-339). Brokers before 2.3 do not support it and are rejected. The older
+//! AlterConfigs replaces all configs at once, and would revert changes that others made in the meantime.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use kr_client::admin::{
+    AlteredConfigs, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
+};
+use kr_client::safety::Operation;
+use kr_client::undo::{ConfigsBefore, UndoData};
+use kr_client::{Client, Route};
+use kr_text::count::counted;
+use kr_text::shell;
+use kr_wire::api::ApiKey;
+
+use super::entity::name_of;
+use super::key_change::{KeyChange, add_fallback, lacks_fallback};
+use super::throttle_keys::{DIRECTORY_RATE, RATES};
+use crate::change::{Plan, Risk};
+use crate::error::OpsError;
+use crate::observer::{Event, Observer, warn_each};
+use crate::report::{Failure, Report};
+
+/// Values with the values that would apply without them.
+const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation: false, keys: None };
+
+/// Maximum time until the cluster reports an accepted change, which reaches brokers through the metadata log.
+const SHOWN_WITHIN: Duration = Duration::from_secs(5);
+
+/// Pause between two checks.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Edits per resource.
+pub type Edits = Vec<(ConfigTarget, Vec<ConfigEdit>)>;
+
+/// Function that returns the name of a resource for messages and failures.
+pub type TargetName = fn(&ConfigTarget) -> String;
+
+/// Sends edits and waits until the cluster reports them. Failed resources move to the failures of the report.
+pub async fn send(
+    client: &Client,
+    edits: &Edits,
+    name: TargetName,
+    report: &mut Report<KeyChange>,
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    drop_failed(client.alter_configs(edits, false).await?, name, report);
+    observer.notify(Event::PartCompleted(undo(&report.items)));
+    read_back(client, report, observer).await;
+    Ok(())
+}
+
+/// Lets the cluster check edits without making them. Rejected resources move to the failures of the report.
+pub async fn validate(
+    client: &Client,
+    edits: &Edits,
+    name: TargetName,
+    report: &mut Report<KeyChange>,
+) -> Result<(), OpsError> {
+    drop_failed(client.alter_configs(edits, true).await?, name, report);
+    Ok(())
+}
+
+/// Returns an error if the cluster does not support incremental changes.
+pub async fn require_incremental(client: &Client) -> Result<(), OpsError> {
+    let versions = client.node_versions(Route::Any).await?;
+    if versions.range(ApiKey::IncrementalAlterConfigs as i16).is_some() {
+        return Ok(());
+    }
+    Err(OpsError::failed("cannot change configs: these brokers are older than Kafka 2.3")
+        .hint("they only accept a full list of overrides, which would undo concurrent changes of others"))
+}
+
+/// Adds the expected effect of each edit to the report.
+pub async fn add_expected_effects(
+    client: &Client,
+    edits: Edits,
+    name: TargetName,
+    report: &mut Report<KeyChange>,
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
+    let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
+    routes.dedup();
+    client.catch_up(&routes).await;
+    let mut unknown = Vec::new();
+    for ((target, edits), (_, configs)) in edits.iter().zip(describe(client, &targets).await?) {
+        let configs = match configs {
+            Ok(configs) => configs,
+            Err(error) => {
+                report.failures.push(Failure::of(name(target), &error));
+                continue;
+            }
+        };
+        for edit in edits {
+            let change = KeyChange::of(target, edit, &configs);
+            match (target, change.is_known) {
+                // A typing error would otherwise remain unnoticed, because no request is sent.
+                (ConfigTarget::Topic(_), false) if change.is_idle() => {
+                    report.failures.push(unknown_key(name(target), target, &edit.name));
+                    continue;
+                }
+                // Brokers accept unknown configs for plugins. They list throttles only if they are set.
+                (ConfigTarget::Broker(_), false) if is_throttle(&edit.name) => {}
+                (ConfigTarget::Topic(_) | ConfigTarget::Broker(_), false) => {
+                    unknown.push(format!("{target} has no config \"{}\" yet", edit.name));
+                }
+                _ => {}
+            }
+            report.items.push(change);
+        }
+    }
+    warn_each(observer, unknown);
+    Ok(())
+}
+
+/// Returns the configs of resources, including the values that would apply without those set on the resource.
+pub async fn describe(
+    client: &Client,
+    targets: &[ConfigTarget],
+) -> Result<ConfigResult<Vec<ConfigEntry>>, OpsError> {
+    let mut described = client.describe_all_configs(targets, WITH_SYNONYMS).await?;
+    let mut entries = described.iter().flat_map(|(_, configs)| configs.iter().flatten());
+    if !targets.contains(&ConfigTarget::BrokerDefault) && !entries.any(lacks_fallback) {
+        return Ok(described);
+    }
+    let Some(broker) = client.view().brokers().next().map(|broker| broker.id) else { return Ok(described) };
+    // If the broker does not respond, these values remain unknown.
+    let of_broker = client.describe_all_configs(&[ConfigTarget::Broker(broker)], WITH_SYNONYMS).await;
+    let of_broker = of_broker.ok().and_then(|mut found| found.pop()?.1.ok()).unwrap_or_default();
+    for (target, configs) in &mut described {
+        let Ok(configs) = configs else { continue };
+        match target {
+            ConfigTarget::BrokerDefault => add_defaults(configs, &of_broker),
+            _ => configs.iter_mut().filter(|entry| lacks_fallback(entry)).for_each(|entry| {
+                add_fallback(entry, &of_broker);
+            }),
+        }
+    }
+    Ok(described)
+}
+
+/// The cluster-wide broker defaults contain only configs that are set. The effective values of the others come from a
+/// broker.
+fn add_defaults(configs: &mut Vec<ConfigEntry>, of_broker: &[ConfigEntry]) {
+    for mut entry in of_broker.iter().cloned() {
+        entry.synonyms.retain(|synonym| synonym.source != ConfigSource::Broker);
+        let Some(first) = entry.synonyms.first() else { continue };
+        if !configs.iter().any(|known| known.name == entry.name) {
+            (entry.value, entry.source) = (first.value.clone(), first.source);
+            configs.push(entry);
+        }
+    }
+}
+
+fn is_throttle(key: &str) -> bool {
+    key == DIRECTORY_RATE || RATES.contains(&key)
+}
+
+fn unknown_key(name: String, target: &ConfigTarget, key: &str) -> Failure {
+    Failure::new("UNKNOWN_CONFIG", name, format!("{target} has no config \"{key}\""))
+        .hint(format!("list them with `kr config get {} --all`", shell::word(&name_of(target))))
+}
+
+/// Returns the edits that change something, by resource.
+pub fn to_send(changes: &[KeyChange]) -> Edits {
+    let changing = changes.iter().filter(|change| !change.is_idle());
+    by_target(changing.map(|change| (change.target.clone(), change.edit.clone())))
+}
+
+/// Groups edits by their resource.
+pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edits {
+    let mut grouped = Edits::new();
+    let mut indexes = BTreeMap::new();
+    for (target, edit) in edits {
+        let index = *indexes.entry(target.clone()).or_insert_with(|| {
+            grouped.push((target, Vec::new()));
+            grouped.len() - 1
+        });
+        grouped[index].1.push(edit);
+    }
+    grouped
+}
+
+/// Moves failed resources to the failures. The edits of a resource are applied completely or not at all.
+fn drop_failed(results: AlteredConfigs, name: TargetName, report: &mut Report<KeyChange>) {
+    let results = results.into_iter().map(|(target, result)| (name(&target), result));
+    report.record(results, |change| name(&change.target));
+}
+
+/// Returns the plan of the changes that have an effect.
+pub fn plan<'a>(
+    changes: &[KeyChange],
+    name: TargetName,
+    operations: &'a [Operation],
+    risk: Risk,
+) -> Plan<'a> {
+    let changing: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
+    let effect = |change: &&KeyChange| {
+        let (old, new) = match change.is_sensitive {
+            true => ("(secret)".to_owned(), "(secret)".to_owned()),
+            false => (
+                format_value(change.before.as_ref(), change.own_before.is_none()),
+                format_value(change.after.as_ref(), change.own_after.is_none()),
+            ),
+        };
+        let reload = if change.reloads_file() { "; the broker loads the file again" } else { "" };
+        format!("{}: {}: {old} -> {new}{reload}", name(&change.target), change.key)
+    };
+    let mut targets: Vec<String> = changing.iter().map(|change| name(&change.target)).collect();
+    targets.dedup();
+    let of = match targets.as_slice() {
+        [one] => one.clone(),
+        many => counted(many.len(), "resource"),
+    };
+    Plan {
+        action: format!("change {} of {of}", counted(changing.len(), "config")),
+        operations,
+        partitions: 0,
+        risk,
+        effects: changing.iter().map(effect).collect(),
+        targets,
+    }
+}
+
+/// Returns the operations that change the configs of these resources, each once.
+pub fn operations<'a>(targets: impl Iterator<Item = &'a ConfigTarget>) -> Vec<Operation> {
+    let operations = targets.map(|target| match target {
+        ConfigTarget::Topic(_) => Operation::TOPIC_CONFIG,
+        ConfigTarget::BrokerLogger(_) => Operation::BROKER_LOGGER,
+        ConfigTarget::ClientMetrics(_) => Operation::CLIENT_METRICS,
+        ConfigTarget::Group(_) => Operation::GROUP_CONFIG,
+        ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault => Operation::BROKER_CONFIG,
+    });
+    operations.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Formats a value and marks defaults.
+pub fn format_value(value: Option<&String>, is_default: bool) -> String {
+    match (value, is_default) {
+        (Some(value), true) => format!("{value} (default)"),
+        (Some(value), false) if value.is_empty() => "(empty)".to_owned(),
+        (Some(value), false) => value.clone(),
+        // Some defaults depend on several broker configs and are not reported.
+        (None, true) => "the default".to_owned(),
+        (None, false) => "unknown".to_owned(),
+    }
+}
+
+/// Waits until the cluster reports the new values, and updates the report with them.
+async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &mut dyn Observer) {
+    let mut targets: Vec<ConfigTarget> = report.items.iter().map(|change| change.target.clone()).collect();
+    targets.dedup();
+    let foreseen = report.items.clone();
+    let began = Instant::now();
+    loop {
+        let described = client.describe_all_configs(&targets, WITH_SYNONYMS).await.unwrap_or_default();
+        let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
+            described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect();
+        if configs.len() < targets.len() {
+            observer.warn("the change was accepted, but the new values cannot be read back".to_owned());
+            report.items.clone_from(&foreseen);
+            return;
+        }
+        let mut differing = Vec::new();
+        for (item, foreseen) in report.items.iter_mut().zip(&foreseen) {
+            item.clone_from(foreseen);
+            if !item.is_idle() && !item.observe(&configs[&foreseen.target]) {
+                differing.push(format!("{} of {}", foreseen.key, foreseen.target));
+            }
+        }
+        if differing.is_empty() {
+            return;
+        }
+        if began.elapsed() >= SHOWN_WITHIN {
+            observer.warn(format!("the change was accepted, but the cluster reports another value for {}: someone else changed it, \
+        or a broker is behind",
+                differing.join(", ")
+            ));
+            return;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Returns the data for an undo. Secret values cannot be restored, because they cannot be read.
+fn undo(changes: &[KeyChange]) -> UndoData {
+    let mut resources: BTreeMap<&ConfigTarget, ConfigsBefore> = BTreeMap::new();
+    for change in changes.iter().filter(|change| !change.is_idle() && !change.is_sensitive) {
+        let resource = resources.entry(&change.target).or_insert_with(|| {
+            let (resource_type, name) = change.target.resource();
+            ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
+        });
+        resource.before.insert(change.key.clone(), change.own_before.clone());
+        resource.after.insert(change.key.clone(), change.own_after.clone());
+    }
+    UndoData::Configs { resources: resources.into_values().collect() }
+}

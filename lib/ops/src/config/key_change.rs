@@ -1,0 +1,393 @@
+//! Effect of an edit on a config: the value before and after, calculated like in the controller, and whether data is
+//! lost. All commands that change configs use this module. Pure.
+//!
+//! The controller appends to and subtracts from the value that is set on the resource itself. If there is none, it
+//! starts with the built-in default, never with the value of a broker (`ConfigurationControlManager.getParts`).
+
+use std::collections::BTreeMap;
+
+use kr_client::admin::{
+    ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget, list_items,
+};
+use kr_client::undo::ConfigsBefore;
+use kr_kafka::secret_keys::is_secret;
+use kr_wire::ids::NodeId;
+
+use super::entity::own_source;
+
+/// Change of one config of a resource.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyChange {
+    /// Resource.
+    pub target: ConfigTarget,
+    /// Name of the config.
+    pub key: String,
+    /// Current effective value, if known.
+    pub before: Option<String>,
+    /// Effective value after the change, if known.
+    pub after: Option<String>,
+    /// Current value set on the resource itself. Absent if there is none or it is a secret.
+    pub own_before: Option<String>,
+    /// New value set on the resource itself.
+    pub own_after: Option<String>,
+    /// Edit.
+    pub edit: ConfigEdit,
+    /// True if the resource has such a config.
+    pub is_known: bool,
+    /// True if brokers keep the value secret.
+    pub is_sensitive: bool,
+    /// True if a value is currently set on the resource itself.
+    is_set: bool,
+}
+
+impl KeyChange {
+    /// Calculates the effect of an edit on a resource with these configs.
+    pub fn of(target: &ConfigTarget, edit: &ConfigEdit, configs: &[ConfigEntry]) -> Self {
+        let entry = configs.iter().find(|entry| entry.name == edit.name);
+        let own = own_source(target);
+        let own_before = entry.and_then(|entry| own_value(entry, own));
+        let is_sensitive = entry.map_or_else(|| is_secret(&edit.name), |entry| entry.is_sensitive);
+        let base = match &own_before {
+            Some(value) => value.clone(),
+            None => entry.and_then(built_in_default),
+        };
+        let own_after = edit.op.applied_to(base.as_deref());
+        let otherwise = || entry.and_then(|entry| fallback(entry, own)).map(|(value, _)| value);
+        Self {
+            target: target.clone(),
+            key: edit.name.clone(),
+            before: entry.and_then(|entry| entry.value.clone()),
+            after: own_after.clone().or_else(otherwise),
+            is_set: own_before.is_some(),
+            own_before: own_before.flatten(),
+            own_after,
+            edit: edit.clone(),
+            is_known: entry.is_some(),
+            is_sensitive,
+        }
+    }
+
+    /// Returns true if the edit has no effect: neither the value nor its source changes, and no file is loaded.
+    pub fn is_idle(&self) -> bool {
+        let is_list = matches!(self.edit.op, ConfigOp::Append(_) | ConfigOp::Subtract(_));
+        match (self.is_set, &self.own_after) {
+            (false, None) => true,
+            // The current value is secret, so it is unknown whether it changes.
+            _ if self.is_sensitive || self.reloads_file() => false,
+            _ => self.own_before == self.own_after || is_list && self.before == self.own_after,
+        }
+    }
+
+    /// Returns true if the edit sets a keystore or truststore to its current path, which makes the broker load the file
+    /// again (KIP-226).
+    pub fn reloads_file(&self) -> bool {
+        matches!(self.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
+            && ["ssl.keystore.location", "ssl.truststore.location"].iter().any(|key| self.key.ends_with(key))
+            && matches!(&self.edit.op, ConfigOp::Set(path) if self.before.as_ref() == Some(path))
+    }
+
+    /// Describes the data that the change loses or endangers; `None` if there is none.
+    pub fn loses_data(&self) -> Option<&'static str> {
+        let has_records = matches!(
+            self.target,
+            ConfigTarget::Topic(_) | ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault
+        );
+        if self.is_idle() || !has_records {
+            return None;
+        }
+        loses_data(&self.key, self.before.as_deref(), self.after.as_deref())
+    }
+
+    /// Stores the value that the cluster reports after the change. Returns true if it is the expected one.
+    pub fn observe(&mut self, configs: &[ConfigEntry]) -> bool {
+        let entry = configs.iter().find(|entry| entry.name == self.key);
+        let own = entry.and_then(|entry| own_value(entry, own_source(&self.target)));
+        // After a reset, a logger has the level of its parent, but reports it as its own.
+        if matches!(self.target, ConfigTarget::BrokerLogger(_)) && self.own_after.is_none() {
+            return true;
+        }
+        if self.is_sensitive || entry.is_some_and(|entry| entry.is_sensitive) {
+            return own.is_some() == self.own_after.is_some();
+        }
+        let foreseen = std::mem::replace(&mut self.own_after, own.flatten());
+        self.after = entry.and_then(|entry| entry.value.clone()).or_else(|| self.own_after.clone());
+        self.own_after == foreseen
+    }
+}
+
+/// Returns the resource of recorded configs.
+pub fn target(resource: &ConfigsBefore) -> ConfigTarget {
+    let id = || resource.name.parse().map_or(NodeId(-1), NodeId);
+    let name = resource.name.clone();
+    match resource.resource_type {
+        2 => ConfigTarget::Topic(name),
+        8 => ConfigTarget::BrokerLogger(id()),
+        16 => ConfigTarget::ClientMetrics(name),
+        32 => ConfigTarget::Group(name),
+        _ if name.is_empty() => ConfigTarget::BrokerDefault,
+        _ => ConfigTarget::Broker(id()),
+    }
+}
+
+/// Returns the edits that set recorded values, and remove the configs that had none.
+pub fn restoring(values: &BTreeMap<String, Option<String>>) -> Vec<ConfigEdit> {
+    let edit = |(key, value): (&String, &Option<String>)| match value {
+        Some(value) => ConfigEdit::set(key, value),
+        None => ConfigEdit::unset(key),
+    };
+    values.iter().map(edit).collect()
+}
+
+/// Returns the value set on the resource itself: `None` if there is none, `Some(None)` for a secret.
+fn own_value(entry: &ConfigEntry, own: ConfigSource) -> Option<Option<String>> {
+    let synonym = entry.synonyms.iter().find(|synonym| synonym.source == own);
+    synonym
+        .map(|synonym| synonym.value.clone())
+        .or_else(|| (entry.source == own).then(|| entry.value.clone()))
+}
+
+/// Topic configs whose broker configs exist in several units, in the order of precedence.
+const UNITS: [(&str, &[&str]); 3] = [
+    ("retention.ms", &["log.retention.ms", "log.retention.minutes", "log.retention.hours"]),
+    ("segment.ms", &["log.roll.ms", "log.roll.hours"]),
+    ("segment.jitter.ms", &["log.roll.jitter.ms", "log.roll.jitter.hours"]),
+];
+
+/// Returns true if the value that would apply without the topic's own one is unknown. Brokers do not report fallback
+/// values in another unit (`ConfigHelper.configSynonyms`).
+pub fn lacks_fallback(entry: &ConfigEntry) -> bool {
+    entry.source == ConfigSource::Topic
+        && entry.synonyms.iter().all(|synonym| synonym.source == ConfigSource::Topic)
+        && UNITS.iter().any(|(key, _)| *key == entry.name)
+}
+
+/// Adds the effective value of a broker to such a config.
+pub fn add_fallback(entry: &mut ConfigEntry, of_broker: &[ConfigEntry]) {
+    let keys = UNITS.iter().find(|(key, _)| *key == entry.name).map_or(&[][..], |(_, keys)| *keys);
+    let value = |key: &&str| of_broker.iter().find(|known| known.name == **key && known.value.is_some());
+    let found = keys.iter().find_map(value);
+    entry.synonyms.extend(found.map(|found| ConfigSynonym {
+        name: found.name.clone(),
+        value: found.value.clone(),
+        source: found.source,
+    }));
+}
+
+/// Returns the value that would apply if nothing were set on the resource itself, with its source.
+pub fn fallback(entry: &ConfigEntry, own: ConfigSource) -> Option<(String, ConfigSource)> {
+    if entry.source != own {
+        return Some((entry.value.clone()?, entry.source));
+    }
+    let next = entry.synonyms.iter().find(|synonym| synonym.source != own)?;
+    Some((in_units_of(&entry.name, next)?, next.source))
+}
+
+/// Returns Kafka's built-in default.
+fn built_in_default(entry: &ConfigEntry) -> Option<String> {
+    let default = entry.synonyms.iter().rfind(|synonym| synonym.source == ConfigSource::Default);
+    match default {
+        Some(default) => in_units_of(&entry.name, default),
+        None => entry.value.clone().filter(|_| entry.source == ConfigSource::Default),
+    }
+}
+
+/// Converts a fallback value to the unit of a config, such as `log.retention.hours` for `retention.ms`.
+fn in_units_of(key: &str, synonym: &ConfigSynonym) -> Option<String> {
+    let value = synonym.value.as_ref()?;
+    let factor = match synonym.name.rsplit('.').next() {
+        Some("hours") if key.ends_with(".ms") => 3_600_000,
+        Some("minutes") if key.ends_with(".ms") => 60_000,
+        _ => return Some(value.clone()),
+    };
+    let number: i64 = value.parse().ok()?;
+    Some(if number < 0 { number } else { number.saturating_mul(factor) }.to_string())
+}
+
+/// Determines whether a change loses data. Unknown values count as a loss.
+fn loses_data(key: &str, before: Option<&str>, after: Option<&str>) -> Option<&'static str> {
+    // Broker configs with this prefix are the defaults of all topics.
+    let key = key.strip_prefix("log.").unwrap_or(key);
+    let shortens = || {
+        let limit = |text: &str| text.parse::<i64>().map(|n| if n < 0 { i64::MAX } else { n });
+        match (before.map(limit), after.map(limit)) {
+            (Some(Ok(before)), Some(Ok(after))) => after < before,
+            (Some(Err(_)), _) | (_, Some(Err(_))) => false,
+            _ => true,
+        }
+    };
+    let turns_on = || after == Some("true") && before != Some("true");
+    match key {
+        "retention.ms"
+        | "retention.minutes"
+        | "retention.hours"
+        | "retention.bytes"
+        | "delete.retention.ms"
+        | "cleaner.delete.retention.ms" => shortens().then_some("older records will be deleted"),
+        "cleanup.policy" => {
+            let is_new =
+                |policy: &str| !before.is_some_and(|now| list_items(now).any(|known| known == policy));
+            let has_new = after.is_none_or(|after| list_items(after).any(is_new));
+            has_new.then_some("older records will be deleted")
+        }
+        "remote.storage.enable" => (before == Some("true") && after != Some("true"))
+            .then_some("records in remote storage will be deleted"),
+        "unclean.leader.election.enable" => {
+            turns_on().then_some("acknowledged records may be lost if a leader fails")
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::NodeId;
+
+    use super::*;
+
+    /// Creates a config with its possible values in the order of precedence.
+    fn entry(name: &str, synonyms: &[(&str, &str, ConfigSource)]) -> ConfigEntry {
+        let synonym = |(name, value, source): &(&str, &str, ConfigSource)| ConfigSynonym {
+            name: (*name).to_owned(),
+            value: Some((*value).to_owned()),
+            source: *source,
+        };
+        ConfigEntry {
+            name: name.to_owned(),
+            value: Some(synonyms[0].1.to_owned()),
+            source: synonyms[0].2,
+            is_sensitive: false,
+            is_read_only: false,
+            synonyms: synonyms.iter().map(synonym).collect(),
+            value_type: None,
+            documentation: None,
+        }
+    }
+
+    fn topic() -> ConfigTarget {
+        ConfigTarget::Topic("t".to_owned())
+    }
+
+    fn change(edit: ConfigEdit, entry: ConfigEntry) -> KeyChange {
+        KeyChange::of(&topic(), &edit, &[entry])
+    }
+
+    fn edit(name: &str, op: ConfigOp) -> ConfigEdit {
+        ConfigEdit { name: name.to_owned(), op }
+    }
+
+    fn policy(synonyms: &[(&str, ConfigSource)]) -> ConfigEntry {
+        let named: Vec<_> =
+            synonyms.iter().map(|(value, source)| ("log.cleanup.policy", *value, *source)).collect();
+        entry("cleanup.policy", &named)
+    }
+
+    #[test]
+    fn append_starts_with_the_built_in_default() {
+        let of_broker = policy(&[("compact", ConfigSource::Static), ("delete", ConfigSource::Default)]);
+        let append = change(edit("cleanup.policy", ConfigOp::Append("delete".to_owned())), of_broker.clone());
+        assert_eq!((append.before.as_deref(), append.after.as_deref()), (Some("compact"), Some("delete")));
+        assert!(!append.is_idle() && append.loses_data().is_some());
+        let more = change(edit("cleanup.policy", ConfigOp::Append("compact".to_owned())), of_broker);
+        assert_eq!(more.after.as_deref(), Some("delete,compact"));
+    }
+
+    #[test]
+    fn items_of_a_list_can_be_added_and_removed() {
+        let own = policy(&[("compact,delete", ConfigSource::Topic), ("delete", ConfigSource::Default)]);
+        let fewer = change(edit("cleanup.policy", ConfigOp::Subtract("compact".to_owned())), own.clone());
+        assert_eq!((fewer.after.as_deref(), fewer.loses_data()), (Some("delete"), None));
+        assert!(change(edit("cleanup.policy", ConfigOp::Append("delete".to_owned())), own).is_idle());
+    }
+
+    #[test]
+    fn removed_config_falls_back_to_the_next_value_in_its_unit() {
+        let own = [
+            ("retention.ms", "5", ConfigSource::Topic),
+            ("log.retention.hours", "168", ConfigSource::Default),
+        ];
+        let change = change(ConfigEdit::unset("retention.ms"), entry("retention.ms", &own));
+        assert_eq!((change.own_before.as_deref(), change.own_after.as_deref()), (Some("5"), None));
+        assert_eq!((change.after.as_deref(), change.loses_data()), (Some("604800000"), None));
+    }
+
+    #[test]
+    fn default_in_another_unit_comes_from_a_broker() {
+        let mut own = entry("retention.ms", &[("retention.ms", "5", ConfigSource::Topic)]);
+        assert!(lacks_fallback(&own));
+        let mut unset = entry("log.retention.ms", &[("log.retention.ms", "", ConfigSource::Default)]);
+        unset.value = None;
+        let hours = entry("log.retention.hours", &[("log.retention.hours", "168", ConfigSource::Default)]);
+        add_fallback(&mut own, &[hours, unset]);
+        assert!(!lacks_fallback(&own));
+        let change = change(ConfigEdit::unset("retention.ms"), own);
+        assert_eq!((change.after.as_deref(), change.loses_data()), (Some("604800000"), None));
+    }
+
+    #[test]
+    fn removing_an_absent_config_changes_nothing() {
+        let default = || entry("retention.ms", &[("retention.ms", "7", ConfigSource::Default)]);
+        assert!(change(ConfigEdit::unset("retention.ms"), default()).is_idle());
+        assert!(!change(ConfigEdit::set("retention.ms", "7"), default()).is_idle());
+    }
+
+    #[test]
+    fn overridden_value_is_found() {
+        let both = [("k", "7", ConfigSource::Broker), ("k", "5", ConfigSource::BrokerDefault)];
+        let edit = ConfigEdit::set("k", "5");
+        assert!(KeyChange::of(&ConfigTarget::BrokerDefault, &edit, &[entry("k", &both)]).is_idle());
+        assert!(!KeyChange::of(&ConfigTarget::Broker(NodeId(1)), &edit, &[entry("k", &both)]).is_idle());
+    }
+
+    #[test]
+    fn secret_is_changed_but_not_shown() {
+        let mut secret = entry("k", &[("k", "", ConfigSource::Broker)]);
+        (secret.is_sensitive, secret.value, secret.synonyms[0].value) = (true, None, None);
+        let target = ConfigTarget::Broker(NodeId(1));
+        let change = KeyChange::of(&target, &ConfigEdit::set("k", "new"), &[secret]);
+        assert!(!change.is_idle() && change.own_before.is_none());
+    }
+
+    #[test]
+    fn shorter_retention_loses_records_on_topics_and_on_brokers() {
+        for (before, after, loses) in
+            [("10", "5", true), ("5", "10", false), ("-1", "5", true), ("5", "-1", false), ("x", "5", false)]
+        {
+            for key in ["retention.ms", "log.retention.ms", "retention.bytes", "log.retention.hours"] {
+                assert_eq!(
+                    loses_data(key, Some(before), Some(after)).is_some(),
+                    loses,
+                    "{key}: {before} to {after}"
+                );
+            }
+        }
+        assert!(loses_data("retention.ms", None, Some("5")).is_some(), "the current value is unknown");
+    }
+
+    #[test]
+    fn reported_value_is_compared_with_the_expected_one() {
+        let default = || entry("retention.ms", &[("retention.ms", "7", ConfigSource::Default)]);
+        let mut change = change(ConfigEdit::set("retention.ms", "9"), default());
+        assert!(!change.clone().observe(&[default()]));
+        assert!(change.observe(&[entry("retention.ms", &[("retention.ms", "9", ConfigSource::Topic)])]));
+        assert!(!change.observe(&[entry("retention.ms", &[("retention.ms", "8", ConfigSource::Topic)])]));
+        assert_eq!(change.after.as_deref(), Some("8"));
+    }
+
+    #[test]
+    fn store_with_its_current_path_is_loaded_again() {
+        let broker = ConfigTarget::Broker(NodeId(1));
+        let is_idle = |key: &str| {
+            let own = entry(key, &[(key, "/etc/kafka/store", ConfigSource::Broker)]);
+            KeyChange::of(&broker, &ConfigEdit::set(key, "/etc/kafka/store"), &[own]).is_idle()
+        };
+        assert!(!is_idle("listener.name.external.ssl.keystore.location"));
+        assert!(!is_idle("listener.name.external.ssl.truststore.location"));
+        assert!(is_idle("some.other.location"));
+    }
+
+    #[test]
+    fn password_is_secret_before_the_broker_knows_its_key() {
+        let edit = ConfigEdit::set("listener.name.external.ssl.keystore.password", "new");
+        assert!(KeyChange::of(&ConfigTarget::Broker(NodeId(1)), &edit, &[]).is_sensitive);
+    }
+}

@@ -1,0 +1,210 @@
+//! Compares topics, configs, ACLs, quotas, users, groups and features of two clusters.
+//!
+//! Properties that always differ are not compared: ids, addresses, leaders and offsets. [`compared_cluster`] reads a
+//! cluster, and this file compares two of them.
+
+pub mod compared_cluster;
+
+use std::collections::BTreeSet;
+
+use kr_client::Client;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use self::compared_cluster::{
+    ComparedCluster, ObjectValues, Objects, Section, SectionContent, confirm_absent,
+};
+use crate::cluster_state::is_unsupported;
+use crate::observer::Observer;
+use crate::report::{Failure, Report};
+
+/// A difference.
+#[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "DifferenceRow")]
+pub struct ClusterDifference {
+    /// `topics`, `configs`, `acls`, `quotas`, `users`, `groups` or `features`.
+    pub section: &'static str,
+    /// Name of the object: a topic, `topic/NAME` or `broker/default` for configs, an ACL, a group and so on.
+    pub name: String,
+    /// Key whose values differ; null if the object exists in only one cluster.
+    pub key: Option<String>,
+    /// The first cluster, as it was named; `cluster` in a comparison with files.
+    pub left: String,
+    /// Value in the first cluster; null if it has none.
+    pub left_value: Option<String>,
+    /// The second cluster, as it was named; `file` in a comparison with files.
+    pub right: String,
+    /// Value in the second cluster; null if it has none.
+    pub right_value: Option<String>,
+}
+
+impl ClusterDifference {
+    /// Returns `SECTION/NAME`, or `SECTION/NAME/KEY` for a key.
+    pub fn path(&self) -> String {
+        match &self.key {
+            Some(key) => format!("{}/{}/{key}", self.section, self.name),
+            None => format!("{}/{}", self.section, self.name),
+        }
+    }
+}
+
+/// Returns the differences of two named clusters. Without selected sections, it compares all that both support.
+pub async fn compare_clusters(
+    names: (&str, &str),
+    clients: (&Client, &Client),
+    selected: &[Section],
+    include_internal: bool,
+    observer: &mut dyn Observer,
+) -> Report<ClusterDifference> {
+    let sections = if selected.is_empty() { &Section::ALL } else { selected };
+    let (left, right) = tokio::join!(
+        ComparedCluster::read(clients.0, sections, include_internal),
+        ComparedCluster::read(clients.1, sections, include_internal),
+    );
+    let mut report = Report::default();
+    for ((section, left), (_, right)) in left.sections.into_iter().zip(right.sections) {
+        let mut seen = Vec::new();
+        for (name, objects) in [(names.0, left), (names.1, right)] {
+            match objects {
+                Ok(content) => {
+                    report.failures.extend(content.gaps.iter().map(|gap| Failure {
+                        message: format!(
+                            "{} of {name} were not all compared: {}",
+                            section.name(),
+                            gap.message
+                        ),
+                        target: format!("{} of {name}", section.name()),
+                        ..gap.clone()
+                    }));
+                    seen.push(content);
+                }
+                Err(error) if selected.is_empty() && is_unsupported(&error) => {
+                    observer.note(format!("{} were not compared: {name}: {error}", section.name()));
+                }
+                Err(error) => {
+                    report.failures.push(Failure::of(format!("{} of {name}", section.name()), &error));
+                }
+            }
+        }
+        if let [left, right] = seen.as_mut_slice() {
+            drop_unknown(&mut left.objects, right, clients.1, section).await;
+            drop_unknown(&mut right.objects, left, clients.0, section).await;
+            report.items.extend(compare(section, names, &left.objects, &right.objects));
+        }
+    }
+    report
+}
+
+/// Removes the objects that the other cluster did not list but may have.
+async fn drop_unknown(objects: &mut Objects, other: &SectionContent, client: &Client, section: Section) {
+    let unlisted: Vec<String> =
+        objects.keys().filter(|name| !other.objects.contains_key(*name)).cloned().collect();
+    if other.gaps.is_empty() || unlisted.is_empty() {
+        return;
+    }
+    let absent = confirm_absent(client, section, unlisted).await;
+    objects.retain(|name, _| other.objects.contains_key(name) || absent.contains(name));
+}
+
+/// Returns the differences of a section, sorted by name and key.
+fn compare(
+    section: Section,
+    (left_name, right_name): (&str, &str),
+    left: &Objects,
+    right: &Objects,
+) -> Vec<ClusterDifference> {
+    let row = |name: &str, key: Option<&str>, left_value, right_value| ClusterDifference {
+        section: section.name(),
+        name: name.to_owned(),
+        key: key.map(str::to_owned),
+        left: left_name.to_owned(),
+        left_value,
+        right: right_name.to_owned(),
+        right_value,
+    };
+    let names: BTreeSet<&String> = left.keys().chain(right.keys()).collect();
+    let mut rows = Vec::new();
+    for name in names {
+        match (left.get(name), right.get(name)) {
+            (Some(ours), Some(theirs)) => {
+                let keys: BTreeSet<&String> = ours.keys().chain(theirs.keys()).collect();
+                for key in keys {
+                    let (our, their) = (ours.get(key), theirs.get(key));
+                    // Defaults may differ between versions, so a value is compared only if it is set in one of the
+                    // clusters.
+                    let is_set = [our, their].into_iter().flatten().any(|fact| fact.is_set);
+                    let value = |fact: Option<&compared_cluster::ObjectValue>| {
+                        fact.and_then(|fact| fact.value.clone())
+                    };
+                    if is_set && value(our) != value(their) {
+                        rows.push(row(name, Some(key), value(our), value(their)));
+                    }
+                }
+            }
+            // If a topic exists in only one cluster, its configs are not listed separately.
+            _ if section == Section::Configs => {}
+            (ours, theirs) => rows.push(row(name, None, ours.map(summary), theirs.map(summary))),
+        }
+    }
+    rows
+}
+
+/// Summarizes an object that exists in only one cluster.
+fn summary(object: &ObjectValues) -> String {
+    let facts: Vec<String> = object
+        .iter()
+        .filter(|(_, fact)| fact.is_set)
+        .map(|(key, fact)| format!("{key}={}", fact.value.as_deref().unwrap_or("(secret)")))
+        .collect();
+    if facts.is_empty() { "yes".to_owned() } else { facts.join(" ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::compared_cluster::ObjectValue;
+    use super::*;
+
+    /// Key, value, and true if the value was set.
+    type KeyValue<'a> = (&'a str, &'a str, bool);
+
+    fn objects(objects: &[(&str, &[KeyValue<'_>])]) -> Objects {
+        let fact = |(key, value, is_set): &KeyValue<'_>| {
+            ((*key).to_owned(), ObjectValue { value: Some((*value).to_owned()), is_set: *is_set })
+        };
+        objects.iter().map(|(name, facts)| ((*name).to_owned(), facts.iter().map(fact).collect())).collect()
+    }
+
+    fn differences(section: Section, left: &Objects, right: &Objects) -> Vec<String> {
+        let shown = |value: &Option<String>| value.as_deref().unwrap_or("-").to_owned();
+        compare(section, ("a", "b"), left, right)
+            .iter()
+            .map(|row| format!("{} {} {}", row.path(), shown(&row.left_value), shown(&row.right_value)))
+            .collect()
+    }
+
+    #[test]
+    fn missing_object_is_a_single_difference() {
+        let left = objects(&[("t", &[("partitions", "6", true), ("replication-factor", "3", true)])]);
+        assert_eq!(
+            differences(Section::Topics, &left, &Objects::new()),
+            ["topics/t partitions=6 replication-factor=3 -"]
+        );
+        let acl = objects(&[("allow User:a", &[])]);
+        assert_eq!(differences(Section::Acls, &Objects::new(), &acl), ["acls/allow User:a - yes"]);
+        assert_eq!(differences(Section::Configs, &left, &Objects::new()), [""; 0]);
+    }
+
+    #[test]
+    fn different_defaults_are_ignored() {
+        let left = objects(&[("t", &[("segment.bytes", "1", false), ("retention.ms", "5", true)])]);
+        let right = objects(&[("t", &[("segment.bytes", "2", false), ("retention.ms", "7", false)])]);
+        assert_eq!(differences(Section::Configs, &left, &right), ["configs/t/retention.ms 5 7"]);
+        assert_eq!(differences(Section::Configs, &left, &left), [""; 0]);
+    }
+
+    #[test]
+    fn missing_key_is_a_difference_only_if_it_is_set() {
+        let left = objects(&[("t", &[("new.key", "1", true), ("newer.key", "1", false)])]);
+        assert_eq!(differences(Section::Configs, &left, &objects(&[("t", &[])])), ["configs/t/new.key 1 -"]);
+    }
+}

@@ -1,0 +1,66 @@
+//! Reads the objects in a scope as a cluster file.
+//!
+//! A section that is incomplete gets no scope, so that applying the file never prunes what its author could not see.
+
+use kr_client::Client;
+use kr_client::admin::Listing;
+use kr_text::count::counted;
+
+use crate::cluster_state::ClusterRead;
+use crate::manifest::config_value::is_throttle;
+use crate::manifest::{Manifest, Object, Scope, Section};
+use crate::report::Failure;
+
+/// Content of a cluster for a file.
+#[derive(Debug)]
+pub struct Export {
+    /// Objects with their scope.
+    pub manifest: Manifest,
+    /// Descriptions of what is missing, for the head of the file.
+    pub comments: Vec<String>,
+    /// Parts that could not be read.
+    pub failures: Vec<Failure>,
+}
+
+/// Reads the objects in a scope.
+pub async fn read(client: &Client, scope: Scope) -> Export {
+    let sections: Vec<Section> = scope.included.keys().copied().collect();
+    let needs_configs = |name: &str| scope.may_prune(&Object::Topic(name.to_owned()));
+    let ClusterRead { mut content, failures, unsupported } =
+        ClusterRead::of(client, &sections, needs_configs).await;
+    content.retain(|object| scope.may_prune(object));
+    content.scope = scope;
+    let mut comments = Vec::new();
+    for (section, failure) in
+        unsupported.iter().chain(&failures).filter(|(section, _)| !content.has(*section))
+    {
+        comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
+    }
+    for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
+        content.remove(section);
+    }
+    if content.has(Section::Topics)
+        && let Some(hidden) = client.hidden(Listing::Topics).await
+    {
+        comments.push(format!("Topics have no scope, because {hidden}"));
+        content.scope.included.remove(&Section::Topics);
+    }
+    let mut without_configs = 0;
+    for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
+        topic.assignment.clear();
+        topic.configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
+        without_configs += usize::from(topic.configs.is_none());
+    }
+    if without_configs > 0 {
+        comments.push(format!("The configs of {} could not be read.", counted(without_configs, "topic")));
+    }
+    if content.users.as_ref().is_some_and(|users| !users.is_empty()) {
+        comments
+            .push("Passwords cannot be exported. A new user gets the one in $KR_PASSWORD_<NAME>.".to_owned());
+    }
+    Export {
+        manifest: content,
+        comments,
+        failures: failures.into_iter().map(|(_, failure)| failure).collect(),
+    }
+}

@@ -1,0 +1,166 @@
+//! Reads the data for a change of offsets and plans it. Changes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{CommittedOffset, FoundOffset, GroupType, OffsetSpec, Offsets, TopicPartition};
+use kr_client::{Client, Error};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::Offset;
+
+use super::offset_change::OffsetChange;
+use super::plan::{self, RequestedPosition};
+use crate::group::changeable::ChangeableGroup;
+use crate::group::record_times::record_times;
+use crate::report::{Failure, successes};
+
+/// Maximum number of partitions for which the preview shows timestamps of records.
+const TIMES_MAX: usize = 2_000;
+
+/// Requested positions of one group.
+#[derive(Debug)]
+pub struct RequestedPositions {
+    /// State of the group.
+    pub standing: ChangeableGroup,
+    /// Requested position of each partition.
+    pub positions: BTreeMap<TopicPartition, RequestedPosition>,
+    /// Committed offsets.
+    pub offsets: Offsets,
+}
+
+/// Planned change of a group.
+#[derive(Debug)]
+pub struct GroupChange {
+    /// Group id.
+    pub group: String,
+    /// Type of the group.
+    pub group_type: GroupType,
+    /// State of the group; absent if it does not exist.
+    pub state: Option<String>,
+    /// Change of each partition.
+    pub rows: Vec<OffsetChange>,
+    /// Committed offsets before the change, for `kr undo`.
+    pub before: Offsets,
+    /// Offsets copied from another group, with their metadata.
+    pub copied: BTreeMap<TopicPartition, CommittedOffset>,
+}
+
+/// Log start offset and high watermark of partitions.
+type LogBounds = BTreeMap<TopicPartition, Result<(i64, i64), Failure>>;
+
+/// Returns the committed offsets of groups and adds failures to the report.
+pub async fn offsets_of(
+    client: &Client,
+    standing: &BTreeMap<String, ChangeableGroup>,
+) -> (BTreeMap<String, Offsets>, Vec<Failure>) {
+    let types = standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect();
+    let mut failures = Vec::new();
+    let offsets = successes(client.offsets_of_groups(&types).await, &mut failures);
+    (offsets.into_iter().collect(), failures)
+}
+
+/// Returns the offsets of the first records with at least this timestamp; `None` if there is none.
+pub async fn at_time(
+    client: &Client,
+    partitions: &BTreeSet<TopicPartition>,
+    ms: i64,
+) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
+    let wanted: Vec<(TopicPartition, OffsetSpec)> =
+        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(ms))).collect();
+    let mut failures = Vec::new();
+    let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
+    let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
+    let found = successes(found, &mut failures).into_iter();
+    (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
+}
+
+/// Plans the change of each partition of each group.
+pub async fn plan(
+    client: &Client,
+    wanted: BTreeMap<String, RequestedPositions>,
+) -> (Vec<GroupChange>, Vec<Failure>) {
+    let partitions: BTreeSet<TopicPartition> =
+        wanted.values().flat_map(|wanted| wanted.positions.keys().cloned()).collect();
+    let logs = logs(client, &partitions).await;
+    let mut failures: Vec<Failure> = logs.values().filter_map(|log| log.as_ref().err().cloned()).collect();
+    let mut changes = Vec::new();
+    for (group, wanted) in wanted {
+        let RequestedPositions { standing, positions, offsets } = wanted;
+        let mut rows = Vec::new();
+        for (topic_partition, position) in positions {
+            let Some(Ok((start, end))) = logs.get(&topic_partition) else { continue };
+            let committed = offsets.get(&topic_partition).map(|committed| committed.offset.0);
+            match plan::new_offset(position, plan::PartitionOffsets { committed, start: *start, end: *end }) {
+                Ok(step) => rows.push(OffsetChange {
+                    group: group.clone(),
+                    topic: topic_partition.topic.to_string(),
+                    partition: topic_partition.partition.0,
+                    current: committed,
+                    new: step.to,
+                    out_of_range: step.wanted,
+                    start: *start,
+                    end: *end,
+                    read_again: step.read_again,
+                    skipped: step.skipped,
+                    current_record_ms: None,
+                    new_record_ms: None,
+                    verified: None,
+                }),
+                Err(reason) => failures.push(refused(&group, &topic_partition, &reason)),
+            }
+        }
+        let ChangeableGroup { group_type, state } = standing;
+        let copied = BTreeMap::new();
+        changes.push(GroupChange { group, group_type, state, rows, before: offsets, copied });
+    }
+    changes.retain(|change| !change.rows.is_empty());
+    add_times(client, &mut changes).await;
+    (changes, failures)
+}
+
+fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -> Failure {
+    let message = format!("cannot set the offset of group \"{group}\" in {partition}: {reason}");
+    Failure::new("NOTHING_COMMITTED", partition.to_string(), message)
+        .hint("use a position in the log instead: earliest, latest, an offset or a time")
+}
+
+async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
+    let all = |at: OffsetSpec| partitions.iter().map(|partition| (partition.clone(), at)).collect::<Vec<_>>();
+    let isolation = IsolationLevel::ReadUncommitted;
+    let mut ends = client.offsets_now(&all(OffsetSpec::Latest), isolation).await;
+    let mut starts = client.offsets_now(&all(OffsetSpec::Earliest), isolation).await;
+    let offset = |partition: &TopicPartition, found: Option<Result<FoundOffset, Error>>| match found {
+        Some(Ok(FoundOffset { offset: Some(offset), .. })) => Ok(offset.0),
+        Some(Err(error)) => Err(Failure::of(partition.to_string(), &error)),
+        _ => {
+            let what = format!("look up an offset of {partition}");
+            let error = Error::Records { what, reason: "the leader did not report one".to_owned() };
+            Err(Failure::of(partition.to_string(), &error))
+        }
+    };
+    let log = |partition: &TopicPartition| {
+        let end = offset(partition, ends.remove(partition));
+        let start = offset(partition, starts.remove(partition));
+        (partition.clone(), start.and_then(|start| end.map(|end| (start, end))))
+    };
+    partitions.iter().map(log).collect()
+}
+
+/// Adds the timestamps of the records at the old and new positions.
+async fn add_times(client: &Client, changes: &mut [GroupChange]) {
+    let mut wanted = BTreeSet::new();
+    let rows = changes.iter().flat_map(|change| &change.rows);
+    for row in rows.take(TIMES_MAX) {
+        for offset in [row.current, Some(row.new)].into_iter().flatten() {
+            if (row.start..row.end).contains(&offset) {
+                wanted.insert((row.topic_partition(), Offset(offset)));
+            }
+        }
+    }
+    let times = record_times(client, wanted).await;
+    for row in changes.iter_mut().flat_map(|change| &mut change.rows) {
+        let partition = row.topic_partition();
+        let time = |offset: i64| times.get(&(partition.clone(), Offset(offset))).copied().flatten();
+        row.current_record_ms = row.current.and_then(time);
+        row.new_record_ms = time(row.new);
+    }
+}

@@ -1,0 +1,10 @@
+//! Resets of committed offsets.
+//!
+//! [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
+//! commits and verifies them.
+
+pub mod changes;
+pub mod commit;
+pub mod offset_change;
+pub mod plan;
+pub mod positions;

@@ -1,0 +1,194 @@
+//! Resolves the target of a reset to a requested position for each partition of each group.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use kr_client::Client;
+use kr_client::admin::{Offsets, TopicPartition};
+use kr_text::count::counted;
+use kr_text::spelling;
+
+use super::changes::{self, RequestedPositions};
+use super::plan::RequestedPosition;
+use crate::error::{Kind, OpsError};
+use crate::group::changeable::ChangeableGroup;
+use crate::group::topics::{self, TopicChoice};
+use crate::observer::{Event, Observer};
+use crate::report::Failure;
+
+/// New position of a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// First record.
+    Earliest,
+    /// End of the log.
+    Latest,
+    /// Current position of the group.
+    Current,
+    /// This offset.
+    Offset(i64),
+    /// Committed offset plus this number, which may be negative.
+    Shift(i64),
+    /// First record with at least this timestamp, in milliseconds since 1970.
+    Timestamp(i64),
+    /// Position of another group.
+    Group(String),
+    /// Offsets from a file; `-` is standard input.
+    File(PathBuf),
+}
+
+/// Offsets by group (`None` if the file contains no groups) and partition.
+pub type FileOffsets = BTreeMap<Option<String>, BTreeMap<TopicPartition, i64>>;
+
+/// Maximum number of groups that a message lists.
+pub const GROUPS_NAMED: usize = 5;
+
+/// Source of the new positions.
+pub enum Source {
+    /// Position that applies to all partitions.
+    Position(Target),
+    /// Offsets of another group.
+    Group(Offsets),
+    /// Offsets in a file.
+    File(FileOffsets),
+}
+
+impl Source {
+    /// Returns an error if `--topic` selects nothing among the offsets to copy.
+    pub fn check_choices(&self, choices: &[TopicChoice]) -> Result<(), OpsError> {
+        match self {
+            Self::Position(_) => Ok(()),
+            Self::Group(offsets) => topics::check_choices(choices, offsets.keys(), "the other group"),
+            Self::File(file) => {
+                topics::check_choices(choices, file.values().flat_map(BTreeMap::keys), "the file")
+            }
+        }
+    }
+}
+
+/// Returns the source of the positions. For another group, it reads the offsets of that group.
+pub async fn source(client: &Client, target: Target, file: Option<FileOffsets>) -> Result<Source, OpsError> {
+    if let Some(file) = file {
+        return Ok(Source::File(file));
+    }
+    match target {
+        Target::Group(other) => offsets_of_other(client, &other).await.map(Source::Group),
+        position => Ok(Source::Position(position)),
+    }
+}
+
+/// Returns the offsets of another group to copy.
+pub async fn offsets_of_other(client: &Client, other: &str) -> Result<Offsets, OpsError> {
+    let group_type = client.describe_group(other).await?.group_type;
+    let standing = BTreeMap::from([(other.to_owned(), ChangeableGroup { group_type, state: None })]);
+    let (mut offsets, failures) = changes::offsets_of(client, &standing).await;
+    if let Some(failure) = failures.into_iter().next() {
+        return Err(OpsError::new(failure.kind, failure.message));
+    }
+    let offsets = offsets.remove(other).unwrap_or_default();
+    if offsets.is_empty() {
+        return Err(OpsError::new(Kind::Failed, format!("group \"{other}\" has no offsets")));
+    }
+    Ok(offsets)
+}
+
+/// Combines the requested positions with the committed offsets of each group. `all_topics` selects the
+/// partitions in which a group has offsets, instead of the choices.
+pub async fn requested_positions(
+    client: &Client,
+    source: &Source,
+    choices: &[TopicChoice],
+    all_topics: bool,
+    standing: BTreeMap<String, ChangeableGroup>,
+) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), OpsError> {
+    let (offsets, mut failures) = changes::offsets_of(client, &standing).await;
+    let (named, more) = topics::resolve(client, choices).await?;
+    failures.extend(more);
+    // Positions are looked up once for all groups.
+    let mut of_all = BTreeMap::new();
+    if let Source::Position(target) = source {
+        let committed = offsets.values().flat_map(Offsets::keys).filter(|_| all_topics);
+        let (positions, more) =
+            positions_in(client, target, &committed.chain(&named).cloned().collect()).await;
+        failures.extend(more);
+        of_all = positions;
+    }
+    let mut wanted = BTreeMap::new();
+    for (group, offsets) in offsets {
+        let Some(standing) = standing.get(&group).cloned() else { continue };
+        let positions = match source {
+            Source::Position(_) if all_topics => offsets
+                .keys()
+                .filter_map(|partition| Some((partition.clone(), *of_all.get(partition)?)))
+                .collect(),
+            Source::Position(_) => of_all.clone(),
+            Source::Group(others) => {
+                let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
+                chosen(exactly, choices)
+            }
+            Source::File(file) => {
+                let own = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
+                chosen(own.map(|(partition, offset)| (partition.clone(), *offset)), choices)
+            }
+        };
+        wanted.insert(group, RequestedPositions { standing, positions, offsets });
+    }
+    Ok((wanted, failures))
+}
+
+/// Returns the offsets of the selected partitions.
+fn chosen(
+    offsets: impl Iterator<Item = (TopicPartition, i64)>,
+    choices: &[TopicChoice],
+) -> BTreeMap<TopicPartition, RequestedPosition> {
+    let is_chosen = |partition: &TopicPartition| {
+        choices.is_empty() || choices.iter().any(|choice| choice.includes(partition))
+    };
+    offsets
+        .filter(|(partition, _)| is_chosen(partition))
+        .map(|(partition, offset)| (partition, RequestedPosition::Exactly(offset)))
+        .collect()
+}
+
+/// Resolves a position that applies to all partitions.
+pub async fn positions_in(
+    client: &Client,
+    target: &Target,
+    partitions: &BTreeSet<TopicPartition>,
+) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
+    let position = match target {
+        Target::Timestamp(ms) => return changes::at_time(client, partitions, *ms).await,
+        Target::Earliest => RequestedPosition::Earliest,
+        Target::Latest => RequestedPosition::Latest,
+        Target::Offset(offset) => RequestedPosition::Exactly(*offset),
+        Target::Shift(by) => RequestedPosition::Shift(*by),
+        // Groups and files come with offsets of their own.
+        Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
+    };
+    (partitions.iter().map(|partition| (partition.clone(), position)).collect(), Vec::new())
+}
+
+/// Warns about groups that do not exist and will be created, because their names may be misspelled.
+pub async fn warn_of_new_groups(
+    client: &Client,
+    changes: &[changes::GroupChange],
+    observer: &mut dyn Observer,
+) {
+    let created = changes.iter().filter(|change| change.state.is_none()).map(|change| change.group.as_str());
+    let created: Vec<&str> = created.collect();
+    if created.is_empty() {
+        return;
+    }
+    // Without the list of groups, only the suggestion is missing.
+    let known = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
+    for name in created.iter().take(GROUPS_NAMED) {
+        observer.warn(format!("group \"{name}\" does not exist: it will be created"));
+        if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
+            observer.notify(Event::Hint(format!("did you mean \"{near}\"?")));
+        }
+    }
+    if created.len() > GROUPS_NAMED {
+        let more = counted(created.len() - GROUPS_NAMED, "more group");
+        observer.warn(format!("{more} will be created"));
+    }
+}

@@ -1,0 +1,5 @@
+//! Single partitions: the state of their replicas, the causes of problems, and leader elections.
+
+pub mod election;
+pub mod observe;
+pub mod reasons;

@@ -1,0 +1,351 @@
+//! Runs a plan: sets throttles, starts waves, waits for them and verifies the result.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::time::{Duration, Instant};
+
+use kr_client::Client;
+use kr_client::admin::TopicPartition;
+use kr_client::cluster_view::Partition;
+use kr_client::health::Replication;
+use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+
+use super::plan::{Move, PlanCluster, RequestedReplicas};
+use super::progress::{self, MoveProgress};
+use super::{ids, throttle};
+use crate::error::{Kind, OpsError};
+use crate::observer::{Event, Observer, StepProgress};
+use crate::report::{Failure, Report, failures};
+
+/// Execution options of a plan.
+#[derive(Clone, Debug)]
+pub struct ExecutionOptions {
+    /// Maximum rate per broker in bytes per second.
+    pub throttle: Option<u64>,
+    /// Maximum rate per broker in bytes per second for moves between its directories.
+    pub directory_throttle: Option<u64>,
+    /// Number of partitions per wave; by default all.
+    pub wave: Option<u32>,
+    /// True if each wave waits until all other partitions are in sync.
+    pub pauses_on_urp: bool,
+    /// True if the reassignment is only started, without waiting for it.
+    pub only_starts: bool,
+    /// Interval between checks.
+    pub interval: Duration,
+}
+
+/// Maximum time until every broker shows the result of a reassignment.
+const SHOWN_WITHIN: Duration = Duration::from_secs(5);
+
+/// Execution of a plan.
+pub struct PlanExecution<'a> {
+    /// Execution options.
+    pub how: ExecutionOptions,
+    /// Client of the cluster.
+    pub client: &'a Client,
+    /// Moves to execute.
+    pub moves: &'a [Move],
+    /// State of the cluster before the moves.
+    pub plan_cluster: &'a PlanCluster,
+    /// File that keeps the previous throttles until they are restored.
+    pub throttle_file: Option<PathBuf>,
+    /// Function whose future completes when the user interrupts the wait.
+    pub interrupted: fn() -> Pin<Box<dyn Future<Output = ()>>>,
+}
+
+impl PlanExecution<'_> {
+    /// Runs the plan, and returns the moves that are done or started, with the failures. Throttles are removed even if waves
+    /// failed. After an interrupt they remain, because the reassignment continues.
+    pub async fn carry_out(
+        &self,
+        wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+        observer: &mut dyn Observer,
+    ) -> Result<Report<Move>, OpsError> {
+        let store = self.throttle_file.as_deref();
+        let mut limits = throttle::Limits::default();
+        if let Some(rate) = self.how.throttle {
+            limits = throttle::limits(self.moves, rate);
+        }
+        if let Some(rate) = self.how.directory_throttle {
+            let moved = self.moves.iter().filter_map(|change| wanted.get(&change.partition));
+            limits.add_directories(moved.flat_map(|wanted| wanted.directories.keys().copied()), rate);
+        }
+        let mut throttles = Vec::new();
+        if !limits.is_empty() {
+            let live = self.plan_cluster.brokers.iter().filter(|(_, broker)| broker.is_usable);
+            let live = live.map(|(id, _)| *id).collect();
+            throttles = throttle::set(self.client, &limits, &live, store, observer).await?;
+        }
+        let mut report = Report::default();
+        let moved = self.waves(wanted, &mut report, observer).await;
+        if !throttles.is_empty() && !is_interrupted(&moved) {
+            let left = throttle::restore(self.client, &throttles, store, observer).await;
+            if !left.is_empty() {
+                observer.warn(format!("throttles remain at {}", left.join(", ")));
+                observer.notify(Event::Hint("remove them with `kr throttle clear --stale`".to_owned()));
+            }
+        }
+        moved.map(|()| report)
+    }
+
+    async fn waves(
+        &self,
+        wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+        report: &mut Report<Move>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let size = self.how.wave.and_then(|size| usize::try_from(size).ok()).unwrap_or(self.moves.len());
+        let mut waves = self.moves.chunks(size.max(1));
+        while let Some(wave) = waves.next() {
+            if self.how.pauses_on_urp {
+                self.wait_for_health(observer).await?;
+            }
+            let started = self.start(wave, wanted, report).await?;
+            observer.notify(Event::PartCompleted(undo_data(started.iter().copied())));
+            if self.how.only_starts {
+                report.items.extend(started.into_iter().cloned());
+                continue;
+            }
+            let copied = self.wait(&started, observer).await;
+            observer.notify(Event::ProgressEnded);
+            copied?;
+            let copied = self.wait_for_directories(&started, wanted, observer).await;
+            observer.notify(Event::ProgressEnded);
+            copied?;
+            // If this wave was cancelled by someone, do not start the next one.
+            if self.finish(&started, report).await? && waves.len() > 0 {
+                report.failures.push(not_started(waves.map(<[Move]>::len).sum()));
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts a wave. Moves that cannot be started are added to the failures.
+    async fn start<'m>(
+        &self,
+        wave: &'m [Move],
+        wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+        report: &mut Report<Move>,
+    ) -> Result<Vec<&'m Move>, OpsError> {
+        let request: BTreeMap<_, _> = wave
+            .iter()
+            .filter(|change| change.from != change.to)
+            .map(|change| (change.partition.clone(), Some(change.to.clone())))
+            .collect();
+        let mut started: Vec<&Move> = wave.iter().collect();
+        if !request.is_empty() {
+            let results = self.client.alter_reassignments(&request).await?;
+            started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
+            report.failures.extend(failures(results));
+        }
+        let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
+        for change in &started {
+            for (node, directory) in &wanted[&change.partition].directories {
+                directories.entry(*node).or_default().insert(change.partition.clone(), directory.clone());
+            }
+        }
+        let mut unmoved = BTreeSet::new();
+        for (broker, moves) in directories {
+            for (name, result) in self.client.move_replicas(broker, &moves).await? {
+                // A replica that does not exist yet will be created in the requested directory.
+                if let Err(error) = result
+                    && error.code() != Some(kr_client::ErrorCode::REPLICA_NOT_AVAILABLE)
+                {
+                    report.failures.push(Failure::of(format!("{name} on broker {broker}"), &error));
+                    unmoved.insert(name);
+                }
+            }
+        }
+        started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
+        Ok(started)
+    }
+
+    /// Waits until a wave is complete, showing its progress and the slowest partition.
+    async fn wait(&self, wave: &[&Move], observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let names: Vec<TopicPartition> = wave.iter().map(|change| change.partition.clone()).collect();
+
+        // Completed moves are no longer listed, but still count for the progress.
+        let mut all: BTreeMap<TopicPartition, u64> = BTreeMap::new();
+        loop {
+            let under_way = self.client.list_reassignments(Some(&names)).await?;
+            if under_way.is_empty() {
+                return Ok(());
+            }
+            let (rows, _) = progress::progress(self.client, &under_way).await;
+            for row in &rows {
+                all.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
+            }
+            let total: u64 = all.values().sum();
+            let left: u64 = rows.iter().map(MoveProgress::bytes_left).sum();
+            let mut state = format!("{} of {} partitions in progress", under_way.len(), names.len());
+            if let Some(slowest) = progress::slowest(&rows) {
+                state.push_str(&format!("; {slowest}"));
+            }
+            let done = total.saturating_sub(left);
+            observer.notify(Event::Progress(StepProgress { label: "moving replicas", done, total, state }));
+            self.pause().await?;
+        }
+    }
+
+    /// Waits until the replicas of a wave are in their new directories.
+    async fn wait_for_directories(
+        &self,
+        wave: &[&Move],
+        wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> =
+            wave.iter().filter_map(|change| wanted.get_key_value(&change.partition)).collect();
+        let brokers: BTreeSet<NodeId> =
+            sent.values().flat_map(|wanted| wanted.directories.keys().copied()).collect();
+        if brokers.is_empty() {
+            return Ok(());
+        }
+        let brokers: Vec<NodeId> = brokers.into_iter().collect();
+        let topics: BTreeSet<String> = sent.keys().map(|name| name.topic.to_string()).collect();
+        let topics: Vec<String> = topics.into_iter().collect();
+
+        let mut most = 0;
+        loop {
+            let mut in_progress = Vec::new();
+            for (broker, dirs) in self.client.describe_log_dirs(&brokers, Some(&topics)).await {
+                let replicas = dirs?.into_iter().flat_map(|dir| dir.replicas);
+                let is_ours = |replica: &kr_client::admin::LogDirReplica| {
+                    replica.is_future && sent.contains_key(&replica.partition)
+                };
+                in_progress.extend(replicas.filter(is_ours).map(|replica| (broker, replica)));
+            }
+            let Some((broker, first)) = in_progress.first() else {
+                return Ok(());
+            };
+            let bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
+                sum.saturating_add(u64::try_from(replica.bytes).unwrap_or(0))
+            };
+            most = most.max(in_progress.len());
+            let state = format!(
+                "{} of {most} replicas are being copied; {} on broker {broker} is {} behind",
+                in_progress.len(),
+                first.partition,
+                counted(first.offset_lag.max(0), "record")
+            );
+            let (label, done) =
+                ("moving replicas between log directories", in_progress.iter().fold(0, bytes));
+            observer.notify(Event::Progress(StepProgress { label, done, total: 0, state }));
+            self.pause().await?;
+        }
+    }
+
+    /// Waits until all partitions outside the plan are in sync.
+    async fn wait_for_health(&self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let ours: BTreeSet<&TopicPartition> = self.moves.iter().map(|change| &change.partition).collect();
+        let mut reported = 0;
+        loop {
+            let topics = self.client.list_topics().await?;
+            let added = self.client.added_replicas(&topics).await;
+            let sick = topics.iter().flat_map(|topic| {
+                let is_sick =
+                    |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();
+                let name = |p: &Partition| TopicPartition::new(topic.name.as_str(), p.id);
+                topic.partitions.iter().filter(is_sick).map(name).collect::<Vec<_>>()
+            });
+            let count = sick.filter(|name| !ours.contains(name)).count();
+            if count == 0 {
+                return Ok(());
+            }
+            if count != reported {
+                observer.note(format!("paused: {count} other partitions are under-replicated"));
+                reported = count;
+            }
+            self.pause().await?;
+        }
+    }
+
+    async fn pause(&self) -> Result<(), OpsError> {
+        tokio::select! {
+            () = tokio::time::sleep(self.how.interval) => Ok(()),
+            () = (self.interrupted)() => Err(OpsError::new(Kind::Interrupted, "interrupted")
+                .hint("the cluster continues with running reassignments; see `kr reassign status`")
+                .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel`")),
+        }
+    }
+
+    /// Returns the replicas of a wave's partitions. Waits for the expected ones up to a time limit, because brokers
+    /// learn of a completed reassignment with a delay.
+    async fn shown(&self, wave: &[&Move]) -> Result<Vec<Option<Vec<NodeId>>>, OpsError> {
+        let mut names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
+        names.dedup();
+        let deadline = Instant::now() + SHOWN_WITHIN;
+        loop {
+            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect();
+            let replicas = |change: &&Move| {
+                let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
+                Some(topic.partition(change.partition.partition)?.replicas.clone())
+            };
+            let seen: Vec<Option<Vec<NodeId>>> = wave.iter().map(replicas).collect();
+            let is_done = wave.iter().zip(&seen).all(|(change, now)| now.as_ref() == Some(&change.to));
+            if is_done || Instant::now() >= deadline {
+                return Ok(seen);
+            }
+            self.pause().await?;
+        }
+    }
+
+    /// Compares the result of a wave with the plan. Returns true if someone cancelled or changed it.
+    async fn finish(&self, wave: &[&Move], report: &mut Report<Move>) -> Result<bool, OpsError> {
+        let mut is_stopped = false;
+        for (change, now) in wave.iter().zip(self.shown(wave).await?) {
+            match now {
+                Some(now) if now == change.to => report.items.push(Move::clone(change)),
+                now => {
+                    is_stopped |= now.is_some();
+                    let now = now.map_or("none".to_owned(), |now| comma_separated(&now));
+                    let to = comma_separated(&change.to);
+                    let name = &change.partition;
+                    report.failures.push(not_reassigned(
+                        name.to_string(),
+                        format!("{name} has replicas {now} instead of {to}: someone cancelled or changed the reassignment"),
+                    ));
+                }
+            }
+        }
+        Ok(is_stopped)
+    }
+}
+
+fn not_reassigned(target: String, message: String) -> Failure {
+    Failure::new("NOT_REASSIGNED", target, message).hint("execute the plan again")
+}
+
+/// Returns a failure for the waves after a cancelled one.
+fn not_started(partitions: usize) -> Failure {
+    let message =
+        format!("{partitions} more partitions were not started, because the reassignment was cancelled");
+    not_reassigned("later waves".to_owned(), message)
+}
+
+fn is_interrupted(result: &Result<(), OpsError>) -> bool {
+    matches!(result, Err(error) if error.kind == Kind::Interrupted)
+}
+
+/// Returns the data to restore the previous replicas.
+pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
+    let partition = |change: &Move| ReplicasBefore {
+        topic: change.partition.topic.to_string(),
+        partition: change.partition.partition.0,
+        before: ids(&change.from),
+        after: ids(&change.to),
+    };
+    UndoData::Assignment { partitions: moves.into_iter().map(partition).collect() }
+}
+
+/// Starts the reassignments without waiting for them. Returns the failures.
+pub async fn start_reassignments(client: &Client, moves: &[Move]) -> Result<Vec<Failure>, OpsError> {
+    let wanted: BTreeMap<TopicPartition, Option<Vec<NodeId>>> =
+        moves.iter().map(|change| (change.partition.clone(), Some(change.to.clone()))).collect();
+    Ok(failures(client.alter_reassignments(&wanted).await?))
+}

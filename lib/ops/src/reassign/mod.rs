@@ -1,0 +1,17 @@
+//! Reassignments: [`plan`] computes moves, [`execution`] runs them, and [`throttle`] limits their rate.
+
+pub mod active_throttles;
+pub mod cost;
+pub mod execution;
+pub mod plan;
+pub mod plan_cluster;
+pub mod progress;
+pub mod requested;
+pub mod throttle;
+
+use kr_wire::ids::NodeId;
+
+/// Returns ids as numbers.
+pub fn ids(nodes: &[NodeId]) -> Vec<i32> {
+    nodes.iter().map(|node| node.0).collect()
+}

@@ -1,0 +1,107 @@
+//! Reads and writes plan files: the JSON of Apache Kafka's `kafka-reassign-partitions`.
+//!
+//! ```json
+//! {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3],"log_dirs":["any","any","any"]}]}
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::TopicPartition;
+use kr_text::whole::Whole;
+use kr_wire::ids::{NodeId, PartitionId};
+use serde::{Deserialize, Serialize};
+
+/// Reason why a plan file cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    /// The file is not JSON or has a different structure.
+    #[error("not the JSON of a reassignment: {0}")]
+    Json(#[from] serde_json::Error),
+    /// The version is not supported.
+    #[error("unsupported version {0}; only 1 is supported")]
+    Version(i32),
+    /// A partition is listed twice.
+    #[error("duplicate entry for {0}")]
+    Twice(TopicPartition),
+    /// A partition has no replicas.
+    #[error("{0} has no replicas")]
+    Empty(TopicPartition),
+    /// A broker is listed twice for one partition.
+    #[error("{0} has broker {1} twice")]
+    Broker(TopicPartition, NodeId),
+    /// The number of directories differs from the number of replicas.
+    #[error("{0} has {1} replicas and {2} log_dirs")]
+    Directories(TopicPartition, usize, usize),
+    /// The file contains no partitions.
+    #[error("the list of partitions is empty")]
+    Nothing,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Document {
+    version: Whole<i32>,
+    partitions: Vec<PartitionInFile>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct PartitionInFile {
+    topic: String,
+    partition: Whole<i32>,
+    replicas: Vec<Whole<i32>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    log_dirs: Vec<String>,
+}
+
+/// Requested replicas of a partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestedReplicas {
+    /// Brokers of the replicas. The first one is the preferred leader.
+    pub replicas: Vec<NodeId>,
+    /// Log directories of the replicas that must be in a certain directory, by broker.
+    pub directories: BTreeMap<NodeId, String>,
+}
+
+/// Line that `kafka-reassign-partitions --generate` prints between the current and the proposed assignment.
+const PROPOSED: &str = "Proposed partition reassignment configuration";
+
+/// Parses a plan file or the complete output of `--generate`.
+pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplicas>, FileError> {
+    let text = text.split_once(PROPOSED).map_or(text, |(_, proposed)| proposed);
+    let document: Document = kr_text::document::json(text)?;
+    if document.version.0 != 1 {
+        return Err(FileError::Version(document.version.0));
+    }
+    let mut wanted = BTreeMap::new();
+    for row in document.partitions {
+        let name = TopicPartition::new(row.topic.as_str(), PartitionId(row.partition.0));
+        let replicas: Vec<NodeId> = row.replicas.iter().map(|id| NodeId(id.0)).collect();
+        let mut seen = BTreeSet::new();
+        if replicas.is_empty() {
+            return Err(FileError::Empty(name));
+        }
+        if let Some(twice) = replicas.iter().find(|node| !seen.insert(**node)) {
+            return Err(FileError::Broker(name, *twice));
+        }
+        if !row.log_dirs.is_empty() && row.log_dirs.len() != replicas.len() {
+            return Err(FileError::Directories(name, replicas.len(), row.log_dirs.len()));
+        }
+        let directories =
+            replicas.iter().copied().zip(row.log_dirs).filter(|(_, directory)| directory != "any").collect();
+        if wanted.insert(name.clone(), RequestedReplicas { replicas, directories }).is_some() {
+            return Err(FileError::Twice(name));
+        }
+    }
+    if wanted.is_empty() { Err(FileError::Nothing) } else { Ok(wanted) }
+}
+
+/// Returns the content of a file that Apache Kafka's tool accepts.
+pub fn write_file<'a>(partitions: impl IntoIterator<Item = (&'a TopicPartition, &'a [NodeId])>) -> String {
+    let row = |(name, replicas): (&TopicPartition, &[NodeId])| PartitionInFile {
+        topic: name.topic.to_string(),
+        partition: Whole(name.partition.0),
+        replicas: replicas.iter().map(|node| Whole(node.0)).collect(),
+        log_dirs: vec!["any".to_owned(); replicas.len()],
+    };
+    let document = Document { version: Whole(1), partitions: partitions.into_iter().map(row).collect() };
+    serde_json::to_string(&document).unwrap_or_default()
+}

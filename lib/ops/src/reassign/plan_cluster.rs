@@ -1,0 +1,111 @@
+//! State of the cluster from which plans are made.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{Listing, LogDir, TopicPartition};
+use kr_client::cluster_view::Topic;
+use kr_client::{Attempt, Client, Error, ErrorCode};
+use kr_wire::ids::NodeId;
+
+use super::plan::{PlanBroker, PlanCluster, PlanPartition};
+use crate::error::{Kind, OpsError};
+use crate::observer::Observer;
+
+/// Reads brokers, partitions and sizes. If sizes are unavailable, there is only a warning.
+pub async fn describe_cluster(client: &Client, observer: &mut dyn Observer) -> Result<PlanCluster, OpsError> {
+    let cluster = client.describe_cluster().await?;
+    let mut plan_cluster = PlanCluster::default();
+    for broker in cluster.brokers {
+        let is_usable = broker.is_fenced != Some(true);
+        plan_cluster.brokers.insert(broker.id, PlanBroker { rack: broker.rack, is_usable });
+    }
+    let topics = client.list_topics().await?;
+    let sizes = sizes(client, &plan_cluster, observer).await;
+    for topic in topics {
+        add(&mut plan_cluster, &topic, &sizes);
+    }
+    Ok(plan_cluster)
+}
+
+/// Returns an error if one of these topics is missing in the state because this user may not describe it.
+pub async fn refuse_hidden<'a>(
+    client: &Client,
+    plan_cluster: &PlanCluster,
+    topics: impl Iterator<Item = &'a str>,
+) -> Result<(), OpsError> {
+    let known: BTreeSet<&str> = plan_cluster.partitions.keys().map(|name| &*name.topic).collect();
+    let missing: BTreeSet<&str> = topics.filter(|topic| !known.contains(topic)).collect();
+    match client.hidden_topics(&Vec::from_iter(missing)).await?.first() {
+        Some(name) => {
+            Err(Error::broker(Attempt::on_topic("find", name), ErrorCode::TOPIC_AUTHORIZATION_FAILED, None)
+                .into())
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns an error if brokers may have replicas that are missing in the state, so that a plan cannot empty them. Their
+/// log directories list the replicas of all topics, even of those that this user may not describe.
+pub async fn require_all_replicas(
+    client: &Client,
+    plan_cluster: &PlanCluster,
+    brokers: &[NodeId],
+) -> Result<(), OpsError> {
+    let Some(hidden) = client.hidden(Listing::Topics).await else { return Ok(()) };
+    let is_known = |dir: &LogDir| {
+        dir.failure.is_none()
+            && dir.replicas.iter().all(|replica| plan_cluster.partitions.contains_key(&replica.partition))
+    };
+    let described = client.describe_log_dirs(brokers, None).await;
+    match described.iter().find(|(_, dirs)| !dirs.as_ref().is_ok_and(|dirs| dirs.iter().all(is_known))) {
+        Some((broker, _)) => {
+            Err(OpsError::new(Kind::Refused, format!("cannot plan to empty broker {broker}: {hidden}"))
+                .hint("to move only some topics, name them with --topics"))
+        }
+        None => Ok(()),
+    }
+}
+
+fn add(plan_cluster: &mut PlanCluster, topic: &Topic, sizes: &BTreeMap<TopicPartition, u64>) {
+    for partition in &topic.partitions {
+        let name = TopicPartition::new(topic.name.as_str(), partition.id);
+        // Brokers that have replicas but are not listed are down.
+        for node in &partition.replicas {
+            plan_cluster.brokers.entry(*node).or_default();
+        }
+        let found = PlanPartition {
+            replicas: partition.replicas.clone(),
+            isr: partition.isr.clone(),
+            bytes: sizes.get(&name).copied(),
+        };
+        plan_cluster.partitions.insert(name, found);
+    }
+}
+
+/// Returns the size of each partition's largest replica, which is the complete one.
+async fn sizes(
+    client: &Client,
+    plan_cluster: &PlanCluster,
+    observer: &mut dyn Observer,
+) -> BTreeMap<TopicPartition, u64> {
+    let brokers: Vec<NodeId> =
+        plan_cluster.brokers.iter().filter(|(_, broker)| broker.is_usable).map(|(id, _)| *id).collect();
+    let mut sizes: BTreeMap<TopicPartition, u64> = BTreeMap::new();
+    for (_, dirs) in client.describe_log_dirs(&brokers, None).await {
+        let dirs = match dirs {
+            Ok(dirs) => dirs,
+            // The client reports a missing right itself.
+            Err(error) if error.required_right().is_some() => continue,
+            Err(error) => {
+                observer.note(format!("warning: some sizes are unknown: {error}"));
+                continue;
+            }
+        };
+        for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
+            let bytes = u64::try_from(replica.bytes).unwrap_or(0);
+            let known = sizes.entry(replica.partition).or_default();
+            *known = bytes.max(*known);
+        }
+    }
+    sizes
+}

@@ -1,0 +1,142 @@
+//! Progress of running reassignments, from the sizes of their replicas.
+
+use std::collections::BTreeMap;
+
+use kr_client::Client;
+use kr_client::admin::{LogDirReplica, Reassignment, TopicPartition};
+use kr_text::list::comma_separated;
+use kr_text::size::human_bytes;
+use kr_wire::ids::{NodeId, PartitionId};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::ids;
+use crate::report::Failure;
+
+/// Partition that is being reassigned.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "StatusRow")]
+pub struct MoveProgress {
+    pub topic: String,
+    pub partition: i32,
+    /// All replicas, including those being added and removed.
+    pub replicas: Vec<i32>,
+    pub adding: Vec<i32>,
+    pub removing: Vec<i32>,
+    /// Bytes copied to the new replicas, as reported by their brokers.
+    pub bytes_done: Option<u64>,
+    /// Expected size of the new replicas in bytes, based on the largest current replica.
+    pub bytes_total: Option<u64>,
+    /// New replicas whose brokers do not respond. They delay the reassignment.
+    pub unreachable: Vec<i32>,
+}
+
+impl MoveProgress {
+    /// Returns the partition.
+    pub fn topic_partition(&self) -> TopicPartition {
+        TopicPartition::new(self.topic.as_str(), PartitionId(self.partition))
+    }
+
+    /// Returns the number of bytes left to copy, as far as known.
+    pub fn bytes_left(&self) -> u64 {
+        self.bytes_total.unwrap_or(0).saturating_sub(self.bytes_done.unwrap_or(0))
+    }
+}
+
+/// Describes the slowest partition and the reason for its delay.
+pub fn slowest(rows: &[MoveProgress]) -> Option<String> {
+    if let Some(row) = rows.iter().find(|row| !row.unreachable.is_empty()) {
+        return Some(format!(
+            "{} waits for broker {}, which does not answer",
+            row.topic_partition(),
+            comma_separated(&row.unreachable)
+        ));
+    }
+    let row = rows.iter().max_by_key(|row| row.bytes_left())?;
+    let name = row.topic_partition();
+    Some(match (row.bytes_total, row.bytes_left()) {
+        (None, _) => format!("{name} is copying; no broker reports its size"),
+        (Some(_), 0) => format!("{name} is copied and about to join the ISR"),
+        (Some(_), left) => format!("the slowest is {name}, {} left", human_bytes(left)),
+    })
+}
+
+/// Returns the progress of reassignments, and the brokers that did not answer.
+pub async fn progress(
+    client: &Client,
+    under_way: &BTreeMap<TopicPartition, Reassignment>,
+) -> (Vec<MoveProgress>, Vec<Failure>) {
+    let mut brokers: Vec<NodeId> = under_way.values().flat_map(|moving| moving.replicas.clone()).collect();
+    brokers.sort();
+    brokers.dedup();
+    let mut topics: Vec<String> = under_way.keys().map(|name| name.topic.to_string()).collect();
+    topics.dedup();
+    let mut failures = Vec::new();
+    let mut sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica> = BTreeMap::new();
+    let names: Vec<&str> = topics.iter().map(String::as_str).collect();
+    if !names.is_empty() && client.describe_topics(&names).await.is_ok() {
+        for (broker, dirs) in client.describe_log_dirs(&brokers, Some(&topics)).await {
+            match dirs {
+                Ok(dirs) => sizes.extend(
+                    dirs.into_iter()
+                        .flat_map(|dir| dir.replicas)
+                        .filter(|replica| !replica.is_future)
+                        .map(|replica| ((broker, replica.partition.clone()), replica)),
+                ),
+                Err(error) => failures.push(Failure::of(format!("broker {broker}"), &error)),
+            }
+        }
+    }
+    let silent: Vec<&str> = failures.iter().map(|failure| failure.target.as_str()).collect();
+    let row = |(name, moving): (&TopicPartition, &Reassignment)| {
+        let bytes = |node: &NodeId| {
+            let replica = sizes.get(&(*node, name.clone()))?;
+            u64::try_from(replica.bytes).ok()
+        };
+        let largest = moving.replicas.iter().filter_map(bytes).max();
+        let count = u64::try_from(moving.adding.len()).unwrap_or(u64::MAX);
+        let is_silent = |node: &&NodeId| silent.contains(&format!("broker {node}").as_str());
+        MoveProgress {
+            topic: name.topic.to_string(),
+            partition: name.partition.0,
+            replicas: ids(&moving.replicas),
+            adding: ids(&moving.adding),
+            removing: ids(&moving.removing),
+            bytes_done: largest.map(|_| moving.adding.iter().filter_map(bytes).sum()),
+            bytes_total: largest.map(|bytes| bytes.saturating_mul(count)),
+            unreachable: moving.adding.iter().filter(is_silent).map(|node| node.0).collect(),
+        }
+    };
+    (under_way.iter().map(row).collect(), failures)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(partition: i32, bytes: Option<(u64, u64)>, unreachable: &[i32]) -> MoveProgress {
+        MoveProgress {
+            topic: "t".to_owned(),
+            partition,
+            replicas: vec![1, 2],
+            adding: vec![2],
+            removing: Vec::new(),
+            bytes_done: bytes.map(|(done, _)| done),
+            bytes_total: bytes.map(|(_, total)| total),
+            unreachable: unreachable.to_vec(),
+        }
+    }
+
+    #[test]
+    fn status_names_the_slowest_partition_with_its_reason() {
+        let reported = |rows: &[MoveProgress]| slowest(rows).unwrap();
+        let (fast, slow) = (row(0, Some((9 << 20, 10 << 20)), &[]), row(1, Some((1 << 20, 10 << 20)), &[]));
+        assert_eq!(reported(&[fast, slow]), "the slowest is t-1, 9.00 MiB left");
+        assert_eq!(reported(&[row(0, Some((10, 10)), &[])]), "t-0 is copied and about to join the ISR");
+        assert_eq!(
+            reported(&[row(0, Some((1, 10)), &[]), row(1, None, &[7])]),
+            "t-1 waits for broker 7, which does not answer"
+        );
+        assert_eq!(slowest(&[]), None);
+    }
+}

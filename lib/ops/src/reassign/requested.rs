@@ -1,0 +1,141 @@
+//! Compares requested replicas with the cluster: rejects impossible requests, and finds the remaining moves.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::Client;
+use kr_client::admin::{Reassignment, TopicPartition};
+use kr_wire::ids::NodeId;
+
+use super::plan::{Move, PlanCluster, RequestedReplicas};
+use super::throttle;
+use crate::cluster::log_dirs::check_directory;
+use crate::error::{Kind, OpsError};
+
+/// Returns an error for missing partitions and brokers before anything is changed.
+pub fn check(
+    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+    plan_cluster: &PlanCluster,
+) -> Result<(), OpsError> {
+    let refused = |message: String| OpsError::new(Kind::Failed, message);
+    for (name, wanted) in wanted {
+        if !plan_cluster.partitions.contains_key(name) {
+            return Err(refused(format!("the plan moves {name}, which does not exist"))
+                .hint("create a new plan, or remove the topic from it"));
+        }
+        for node in &wanted.replicas {
+            match plan_cluster.brokers.get(node) {
+                None => {
+                    return Err(refused(format!(
+                        "the plan puts {name} on broker {node}, which does not exist"
+                    ))
+                    .hint("list the brokers with `kr cluster nodes`"));
+                }
+                Some(broker)
+                    if !broker.is_usable && !plan_cluster.partitions[name].replicas.contains(node) =>
+                {
+                    return Err(refused(format!("the plan puts {name} on broker {node}, which is down"))
+                        .hint("start it, or create a plan without it"));
+                }
+                Some(_) => {}
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns the remaining moves. While a partition is being reassigned, it has the replicas of both assignments.
+pub fn remaining_moves(
+    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+    plan_cluster: &PlanCluster,
+    under_way: &BTreeMap<TopicPartition, Reassignment>,
+) -> Vec<Move> {
+    let change = |(name, wanted): (&TopicPartition, &RequestedReplicas)| {
+        let now = &plan_cluster.partitions[name];
+        let started = under_way.get(name).filter(|moving| moving.target() == wanted.replicas);
+        Move {
+            partition: name.clone(),
+            from: started.map_or_else(|| now.replicas.clone(), Reassignment::origin),
+            to: wanted.replicas.clone(),
+            bytes: now.bytes,
+        }
+    };
+    let moves = wanted.iter().map(change);
+    moves
+        .filter(|change| change.from != change.to || !wanted[&change.partition].directories.is_empty())
+        .collect()
+}
+
+/// Returns the replicas that the plan puts into a certain log directory: broker and path.
+pub fn directories(
+    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+) -> impl Iterator<Item = (NodeId, &str)> {
+    wanted.values().flat_map(|wanted| &wanted.directories).map(|(node, path)| (*node, path.as_str()))
+}
+
+/// Returns an error if a log directory of the plan cannot be used, or if their throttle has no effect or is denied.
+pub async fn check_directories(
+    client: &Client,
+    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+    throttle: Option<u64>,
+) -> Result<(), OpsError> {
+    let directories: BTreeSet<(NodeId, &str)> = directories(wanted).collect();
+    let mut brokers: Vec<NodeId> = directories.iter().map(|(node, _)| *node).collect();
+    brokers.dedup();
+    if let Some(rate) = throttle {
+        if brokers.is_empty() {
+            return Err(OpsError::usage(
+                "--directory-throttle has no effect: the plan names no log directories",
+            )
+            .hint("limit the replication between brokers with --throttle"));
+        }
+        let mut limits = throttle::Limits::default();
+        limits.add_directories(brokers.iter().copied(), rate);
+        throttle::check_rights(client, &limits).await?;
+    }
+    let described = client.describe_log_dirs(&brokers, None).await;
+    directories.into_iter().try_for_each(|(broker, path)| match described.get(&broker) {
+        Some(Ok(known)) => check_directory(broker, path, known),
+        // The request that moves the replica reports the error.
+        _ => Ok(()),
+    })
+}
+
+/// Returns the requested partitions that need no move, as moves that change nothing.
+pub fn done_before<'a>(
+    wanted: &'a BTreeMap<TopicPartition, RequestedReplicas>,
+    moves: &'a [Move],
+) -> impl Iterator<Item = Move> + 'a {
+    let is_due: BTreeSet<&TopicPartition> = moves.iter().map(|change| &change.partition).collect();
+    wanted.iter().filter(move |(name, _)| !is_due.contains(name)).map(|(name, wanted)| Move {
+        partition: name.clone(),
+        from: wanted.replicas.clone(),
+        to: wanted.replicas.clone(),
+        bytes: None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::PartitionId;
+
+    use super::*;
+    use crate::reassign::plan::PlanPartition;
+
+    #[test]
+    fn current_reassignment_keeps_its_original_replicas() {
+        let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
+        let partition = TopicPartition::new("orders", PartitionId(0));
+        let now = PlanPartition { replicas: nodes(&[3, 4, 1, 2]), isr: nodes(&[1, 2]), bytes: None };
+        let plan_cluster =
+            PlanCluster { partitions: [(partition.clone(), now)].into(), ..PlanCluster::default() };
+        let moving =
+            Reassignment { replicas: nodes(&[3, 4, 1, 2]), adding: nodes(&[3, 4]), removing: nodes(&[1, 2]) };
+        let under_way = BTreeMap::from([(partition.clone(), moving)]);
+        let from = |to: &[i32]| {
+            let wanted = RequestedReplicas { replicas: nodes(to), directories: BTreeMap::new() };
+            remaining_moves(&[(partition.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
+        };
+        assert_eq!(from(&[3, 4]), nodes(&[1, 2]));
+        assert_eq!(from(&[3, 5]), nodes(&[3, 4, 1, 2]));
+    }
+}

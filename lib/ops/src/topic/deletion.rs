@@ -1,0 +1,36 @@
+//! Undo data of deleted topics. It has their definitions, but not their records.
+
+use std::collections::BTreeSet;
+
+use kr_client::Client;
+use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
+use kr_client::cluster_view::Topic;
+use kr_client::undo::{TopicBefore, UndoData};
+
+/// Returns the definitions of topics for `kr undo`, which cannot restore records.
+pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> {
+    let targets: Vec<ConfigTarget> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();
+    let described = client.describe_all_configs(&targets, ConfigDetail::default()).await.ok()?;
+    let mut before = Vec::new();
+    for (topic, (_, configs)) in topics.iter().zip(described) {
+        let own = configs.ok()?.into_iter().filter(|config| config.source == ConfigSource::Topic);
+        let replicas = topic.partitions.iter().map(|p| p.replicas.iter().map(|node| node.0).collect());
+        before.push(TopicBefore {
+            name: topic.name.clone(),
+            replicas: replicas.collect(),
+            configs: own.filter_map(|config| Some((config.name, config.value?))).collect(),
+        });
+    }
+    Some(UndoData::CreateTopics { topics: before })
+}
+
+/// Removes the topics that were not deleted.
+pub fn only_deleted(undo: UndoData, deleted: &BTreeSet<&str>) -> UndoData {
+    match undo {
+        UndoData::CreateTopics { mut topics } => {
+            topics.retain(|topic| deleted.contains(topic.name.as_str()));
+            UndoData::CreateTopics { topics }
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,11 @@
+//! Topics: their selection, sizes, health and readers, and the data for creating and deleting them.
+
+pub mod creation;
+pub mod deletion;
+pub mod health;
+pub mod lookup;
+pub mod measure;
+pub mod partition_set;
+pub mod pattern;
+pub mod readers;
+pub mod usage;

@@ -1,0 +1,205 @@
+//! Usage of a topic that would be deleted: records, bytes, consumer groups, producers and time of the last write.
+//!
+//! Data that is not permitted, not supported or not received in time is unknown, and does not prevent the deletion.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kr_client::Client;
+use kr_client::admin::{ActiveProducer, Listing, OffsetSpec, TopicPartition};
+use kr_client::cluster_view::Topic;
+use kr_text::count::counted;
+use kr_text::local_time::show_age;
+use kr_text::size::human_bytes;
+use kr_wire::fetch::IsolationLevel;
+
+use super::measure::{self, Ends, ReplicaBytes};
+use super::readers::{Reader, readers};
+
+/// Maximum time for each request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Maximum time since the last write of an active producer.
+const ACTIVE_WITHIN: Duration = Duration::from_secs(300);
+
+/// Maximum number of groups in one line.
+const GROUPS_LISTED_MAX: usize = 5;
+
+/// Usage of a topic that is about to be deleted.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TopicUsage {
+    /// Maximum number of records: the difference between end and start offsets.
+    pub records: Option<i64>,
+    /// Size of all replicas in bytes.
+    pub bytes: Option<u64>,
+    /// Known groups that read the topic.
+    pub groups: Vec<String>,
+    /// True if all groups of the cluster could be examined, so that no other one reads the topic.
+    pub knows_all_groups: bool,
+    /// Highest timestamp of its records in milliseconds since 1970; absent if the topic is empty or the time is
+    /// unknown.
+    pub last_write_ms: Option<i64>,
+    /// Idempotent and transactional producers that wrote within the last five minutes.
+    pub active_producers: Option<usize>,
+}
+
+impl TopicUsage {
+    /// Describes the usage in one line.
+    pub fn line(&self, topic: &Topic, now: Timestamp) -> String {
+        let unknown = |what: &str| format!("{what} unknown");
+        let records =
+            self.records.map_or_else(|| unknown("records"), |n| format!("at most {}", counted(n, "record")));
+        let bytes = self.bytes.map_or_else(|| unknown("size"), human_bytes);
+        let mut parts = vec![counted(topic.partitions.len(), "partition"), records, bytes];
+        parts.push(match (self.last_write_ms, self.records) {
+            (Some(ms), _) => format!("last written {}", show_age(ms, now)),
+            (None, Some(0)) => "empty".to_owned(),
+            (None, _) => unknown("last write"),
+        });
+        parts.push(match self.groups.as_slice() {
+            [] if self.knows_all_groups => "no groups".to_owned(),
+            [] => unknown("groups"),
+            groups => {
+                let more = groups.len().saturating_sub(GROUPS_LISTED_MAX);
+                let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+                let listed =
+                    groups.iter().take(GROUPS_LISTED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
+                let others = if self.knows_all_groups { "" } else { " and perhaps others" };
+                format!("read by {listed}{more}{others}")
+            }
+        });
+        parts.push(match self.active_producers {
+            None => unknown("producers"),
+            Some(0) => "no active idempotent producers".to_owned(),
+            Some(count) => counted(count, "active producer"),
+        });
+        format!("{}: {}", topic.name, parts.join(", "))
+    }
+}
+
+/// Requests the data of all topics at once.
+pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
+    let partitions = measure::all_partitions(topics.iter().copied());
+    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
+    let all: BTreeSet<TopicPartition> = partitions.iter().cloned().collect();
+    let (ends, bytes, groups, writes, producers) = tokio::join!(
+        with_timeout(Ends::of(client, &partitions)),
+        with_timeout(ReplicaBytes::of(client, topics)),
+        known_readers(client, &names),
+        with_timeout(last_writes(client, &partitions)),
+        with_timeout(client.describe_producers(&all, None)),
+    );
+    let (readers, knows_all_groups) = groups;
+    let groups = groups_by_topic(&readers);
+    let now_ms = Timestamp::now().as_millisecond();
+    let usage = |topic: &&Topic| {
+        let active = producers.as_ref().and_then(|producers| {
+            let partitions = measure::all_partitions([*topic]);
+            let known = partitions.iter().map(|partition| producers.get(partition)?.as_ref().ok());
+            let known = known.collect::<Option<Vec<_>>>()?;
+            Some(count_active(known.into_iter().flatten(), now_ms))
+        });
+        let usage = TopicUsage {
+            records: ends.as_ref().and_then(|ends| ends.records(topic)),
+            bytes: bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas),
+            groups: groups.get(topic.name.as_str()).cloned().unwrap_or_default(),
+            knows_all_groups,
+            last_write_ms: writes.as_ref().and_then(|writes| writes.get(&topic.name).copied()),
+            active_producers: active,
+        };
+        (topic.name.clone(), usage)
+    };
+    topics.iter().map(usage).collect()
+}
+
+/// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from
+/// this user or cannot be described may read them too.
+pub async fn known_readers(client: &Client, topics: &[&str]) -> (Vec<Reader>, bool) {
+    let Some(Ok((readers, failed))) = with_timeout(readers(client, topics)).await else {
+        return (Vec::new(), false);
+    };
+    (readers, failed.is_empty() && client.hidden(Listing::Groups).await.is_none())
+}
+
+async fn with_timeout<T>(question: impl Future<Output = T>) -> Option<T> {
+    tokio::time::timeout(REQUEST_TIMEOUT, question).await.ok()
+}
+
+/// Returns the ids of the groups that read each topic.
+fn groups_by_topic(readers: &[Reader]) -> BTreeMap<&str, Vec<String>> {
+    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for reader in readers {
+        for topic in reader.topics() {
+            groups.entry(topic).or_default().push(reader.group.id.clone());
+        }
+    }
+    groups
+}
+
+/// Returns the number of producers that wrote recently.
+fn count_active<'a>(producers: impl Iterator<Item = &'a ActiveProducer>, now_ms: i64) -> usize {
+    let since = now_ms - i64::try_from(ACTIVE_WITHIN.as_millis()).unwrap_or(i64::MAX);
+    let is_active = |producer: &&ActiveProducer| producer.last_timestamp_ms.is_some_and(|ms| ms >= since);
+    producers.filter(is_active).map(|producer| producer.id).collect::<BTreeSet<_>>().len()
+}
+
+/// Returns the highest timestamp of each topic's records.
+async fn last_writes(client: &Client, partitions: &[TopicPartition]) -> BTreeMap<String, i64> {
+    let wanted: Vec<_> =
+        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::MaxTimestamp)).collect();
+    let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
+    let mut latest: BTreeMap<String, i64> = BTreeMap::new();
+    for (partition, found) in found {
+        if let Some(ms) = found.ok().and_then(|found| found.timestamp_ms) {
+            let known = latest.entry(partition.topic.to_string()).or_insert(ms);
+            *known = ms.max(*known);
+        }
+    }
+    latest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_data_is_marked() {
+        let topic = Topic { name: "t".to_owned(), id: None, is_internal: false, partitions: Vec::new() };
+        let now = Timestamp::from_second(1_000).unwrap();
+        assert_eq!(
+            TopicUsage::default().line(&topic, now),
+            "t: 0 partitions, records unknown, size unknown, last write unknown, groups unknown, producers unknown"
+        );
+        let usage = TopicUsage {
+            records: Some(1),
+            bytes: Some(2048),
+            groups: (0..7).map(|n| format!("g{n}")).collect(),
+            knows_all_groups: true,
+            last_write_ms: Some(990_000),
+            active_producers: Some(2),
+        };
+        assert_eq!(
+            usage.line(&topic, now),
+            "t: 0 partitions, at most 1 record, 2.00 KiB, last written 10s ago, read by g0, g1, g2, g3, g4 and 2 \
+             more, 2 active producers"
+        );
+        let partly = TopicUsage { groups: vec!["g0".to_owned()], ..TopicUsage::default() };
+        assert!(partly.line(&topic, now).contains("read by g0 and perhaps others"));
+    }
+
+    #[test]
+    fn each_active_producer_counts_once() {
+        let producer = |id, ms| ActiveProducer {
+            id,
+            epoch: 0,
+            last_sequence: None,
+            last_timestamp_ms: ms,
+            coordinator_epoch: None,
+            transaction_start: None,
+        };
+        let all =
+            [producer(1, Some(900_000)), producer(1, Some(950_000)), producer(2, Some(0)), producer(3, None)];
+        assert_eq!(count_active(all.iter(), 1_000_000), 1);
+    }
+}

@@ -1,0 +1,80 @@
+//! Finds a change in the journal, and checks that it can be undone on this cluster.
+
+use std::collections::BTreeSet;
+
+use kr_client::journal::{JournalEntry, Outcome};
+use kr_client::undo::UndoData;
+use kr_text::shell;
+
+use super::value::RestoredValue;
+use crate::error::{Kind, OpsError};
+
+/// Maximum number of objects that an error names.
+const NAMES_MAX: usize = 10;
+
+/// Finds a change by its id, the beginning of its id, or `last`.
+pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEntry, OpsError> {
+    if id == "last" {
+        // Repeating the command undoes earlier changes. An undo itself can only be undone by its id. An irreversible
+        // change is not skipped, because otherwise an older change would be undone unexpectedly.
+        let ways_back: BTreeSet<String> =
+            entries.iter().filter_map(|entry| entry.undone_by.clone()).collect();
+        let has_no_effect = |entry: &JournalEntry| {
+            let outcome = entry.ended.as_ref().map(|ended| ended.outcome);
+            matches!(outcome, Some(Outcome::Failed | Outcome::Unchanged))
+        };
+        let found = entries.into_iter().rev().find(|entry| {
+            entry.undone_by.is_none() && !ways_back.contains(&entry.id) && !has_no_effect(entry)
+        });
+        return found.ok_or_else(|| OpsError::failed("no change can be undone"));
+    }
+    entries.retain(|entry| entry.id.starts_with(id));
+    match entries.len() {
+        1 => Ok(entries.remove(0)),
+        0 => Err(OpsError::failed(format!("there is no change \"{id}\" in the journal"))
+            .hint("list the changes with `kr undo list`")),
+        count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))),
+    }
+}
+
+/// Returns the undo data of a change, or an error if it cannot be undone.
+pub fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, OpsError> {
+    if let Some(by) = &entry.undone_by {
+        return Err(OpsError::failed(format!("{} was already undone by {by}", entry.id)));
+    }
+    let undo = entry.ended.as_ref().and_then(|ended| ended.undo.clone());
+    undo.ok_or_else(|| {
+        let message = format!("{} cannot be undone ({})", entry.id, entry.begun.action);
+        OpsError::failed(message).hint("list the changes that can be undone with `kr undo list`")
+    })
+}
+
+/// Returns an error unless `here` identifies the cluster on which the change was made.
+pub fn check_cluster(entry: &JournalEntry, here: Option<String>) -> Result<(), OpsError> {
+    match (&entry.begun.cluster_id, &here) {
+        (Some(there), Some(here)) if there != here => {
+            let message = format!("{} was made on cluster {there}, but this is {here}", entry.id);
+            let hint = match &entry.begun.context {
+                Some(name) => format!("select its context: {}", shell::option("--context", name)),
+                None => format!("it was made with -b {}", entry.begun.bootstrap.join(",")),
+            };
+            Err(OpsError::new(Kind::Refused, message).hint(hint))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns an error if something was changed after the change.
+pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result<(), OpsError> {
+    let changed: Vec<&str> =
+        values.iter().filter(|value| !value.is_as_left).map(|value| value.target.as_str()).collect();
+    if !changed.is_empty() {
+        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
+        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
+        return Err(OpsError::new(Kind::Refused, message)
+            .hint(format!("compare the values with `kr undo show {}`", entry.id))
+            .hint("undo it anyway with --anyway"));
+    }
+    Ok(())
+}

@@ -1,0 +1,318 @@
+//! Undo of each type of change: current state, state after the undo, and the requests.
+
+use std::collections::BTreeMap;
+
+use kr_client::Client;
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
+use kr_client::safety::Operation;
+use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::{NodeId, PartitionId};
+
+use super::offsets::{self, OffsetsByGroup};
+use super::value::RestoredValue;
+use crate::config::edit;
+use crate::config::key_change::{KeyChange, restoring, target};
+use crate::denied;
+use crate::error::{Kind, OpsError};
+use crate::manifest::config_value::is_same_value;
+use crate::report::{Failure, failures};
+use crate::topic::lookup::{existing_topics, is_unknown};
+use crate::topic::measure;
+
+/// Undo of a change.
+#[derive(Debug)]
+pub struct UndoPlan {
+    /// Operations of the required requests.
+    pub operations: Vec<Operation>,
+    /// All restored values.
+    pub steps: Vec<RestoredValue>,
+    /// Changes of configs, if the undo restores any.
+    pub configs: Vec<KeyChange>,
+}
+
+/// Returns the committed offsets that an undo restores; empty for other changes.
+pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
+    match undo {
+        UndoData::GroupOffsets { group, offsets } => [(group.as_str(), offsets.as_slice())].into(),
+        UndoData::OffsetsOfGroups { groups } => {
+            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect()
+        }
+        _ => OffsetsByGroup::new(),
+    }
+}
+
+/// Returns the operations that are needed.
+fn needed(operations: [(Operation, bool); 2]) -> Vec<Operation> {
+    operations.into_iter().filter_map(|(operation, is_needed)| is_needed.then_some(operation)).collect()
+}
+
+fn topic_failures<T>(results: Vec<(String, Result<T, kr_client::Error>)>) -> Vec<Failure> {
+    failures(results.into_iter().map(|(name, result)| (format!("topic \"{name}\""), result)))
+}
+
+impl UndoPlan {
+    /// Reads the current state for a change without parts, or for one part.
+    pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
+        let mut changes = Vec::new();
+        let (operations, steps) = match undo {
+            UndoData::Configs { resources } => {
+                let steps = configs(client, resources, &mut changes).await?;
+                (edit::operations(changes.iter().map(|change| &change.target)), steps)
+            }
+            UndoData::DeleteTopics { topics } => {
+                (vec![Operation::TOPIC_DELETE], created(client, topics).await?)
+            }
+            UndoData::CreateTopics { topics } => {
+                (vec![Operation::TOPIC_CREATE], deleted(client, topics).await?)
+            }
+            UndoData::Assignment { partitions } => {
+                (vec![Operation::REASSIGN], replicas(client, partitions).await?)
+            }
+            UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
+                let groups = offsets_of(undo);
+                let has =
+                    |is_commit| groups.values().copied().flatten().any(|o| o.before.is_some() == is_commit);
+                let operations = [
+                    (Operation::GROUP_OFFSETS_SET, has(true)),
+                    (Operation::GROUP_OFFSETS_DELETE, has(false)),
+                ];
+                (needed(operations), offsets::compare(client, &groups).await?)
+            }
+            UndoData::Acls { added, removed } => (
+                needed([
+                    (Operation::ACL_ADD, !removed.is_empty()),
+                    (Operation::ACL_REMOVE, !added.is_empty()),
+                ]),
+                super::acls::compare_acls(client, added, removed).await?,
+            ),
+            UndoData::Quotas { quotas } => {
+                (vec![Operation::QUOTA_SET], super::quotas::compare_quotas(client, quotas).await?)
+            }
+            UndoData::DeleteCredentials { credentials } => {
+                (vec![Operation::USER_SET], super::credentials::describe(credentials))
+            }
+            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
+        };
+        Ok(Self { operations, steps, configs: changes })
+    }
+
+    /// Sends the requests and returns the failures. A dry run changes nothing, and returns the expected failures.
+    pub async fn apply(client: &Client, undo: &UndoData, is_dry_run: bool) -> Result<Vec<Failure>, OpsError> {
+        Ok(match undo {
+            UndoData::Configs { resources } => {
+                let changes: Vec<_> = resources
+                    .iter()
+                    .map(|resource| (target(resource), restoring(&resource.before)))
+                    .collect();
+                failures(client.alter_configs(&changes, is_dry_run).await?)
+            }
+            UndoData::DeleteTopics { topics } => {
+                let names: Vec<&str> = topics.keys().map(String::as_str).collect();
+                topic_failures(match is_dry_run {
+                    true => denied::topic_deletions(client, &names).await,
+                    false => client.delete_topics(&names).await?,
+                })
+            }
+            UndoData::CreateTopics { topics } => {
+                let topics: Vec<NewTopic> = topics.iter().map(new_topic).collect();
+                topic_failures(client.create_topics(&topics, is_dry_run).await?)
+            }
+            UndoData::Assignment { .. } | UndoData::Acls { .. } | UndoData::DeleteCredentials { .. }
+                if is_dry_run =>
+            {
+                Vec::new()
+            }
+            UndoData::Assignment { partitions } => {
+                let wanted =
+                    partitions.iter().map(|partition| (name(partition), Some(nodes(&partition.before))));
+                failures(client.alter_reassignments(&wanted.collect()).await?)
+            }
+            UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => match is_dry_run {
+                true => offsets::predict_failures(client, &offsets_of(undo)).await,
+                false => offsets::apply(client, &offsets_of(undo)).await,
+            },
+            UndoData::Acls { added, removed } => super::acls::apply(client, added, removed).await?,
+            UndoData::Quotas { quotas } => super::quotas::apply(client, quotas, is_dry_run).await?,
+            UndoData::DeleteCredentials { credentials } => {
+                super::credentials::apply(client, credentials).await?
+            }
+            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
+        })
+    }
+
+    /// Returns the data to revert the undo, if possible.
+    pub fn reverse(undo: &UndoData) -> Option<UndoData> {
+        let mut undo = undo.clone();
+        match &mut undo {
+            UndoData::Configs { resources } => {
+                resources.iter_mut().for_each(|r| std::mem::swap(&mut r.before, &mut r.after));
+            }
+            UndoData::Assignment { partitions } => {
+                partitions.iter_mut().for_each(|p| std::mem::swap(&mut p.before, &mut p.after));
+            }
+            UndoData::GroupOffsets { offsets, .. } => offsets.iter_mut().for_each(swap_offsets),
+            UndoData::OffsetsOfGroups { groups } => groups.values_mut().flatten().for_each(swap_offsets),
+            UndoData::Acls { added, removed } => std::mem::swap(added, removed),
+            UndoData::Quotas { quotas } => {
+                quotas.iter_mut().for_each(|q| std::mem::swap(&mut q.before, &mut q.after));
+            }
+            UndoData::DeleteTopics { .. }
+            | UndoData::CreateTopics { .. }
+            | UndoData::DeleteCredentials { .. }
+            | UndoData::Registry { .. }
+            | UndoData::Parts { .. } => return None,
+        }
+        Some(undo)
+    }
+}
+
+fn nested_parts() -> OpsError {
+    OpsError::failed("the journal is damaged: a part of the change has parts itself")
+}
+
+/// Swaps the previous and the new offset.
+fn swap_offsets(offset: &mut OffsetBefore) {
+    std::mem::swap(&mut offset.before, &mut offset.after);
+    // Epoch and metadata belong to the previous offset.
+    (offset.leader_epoch, offset.metadata) = (None, None);
+}
+
+/// Returns the restored configs, and adds their changes to the list.
+async fn configs(
+    client: &Client,
+    resources: &[ConfigsBefore],
+    changes: &mut Vec<KeyChange>,
+) -> Result<Vec<RestoredValue>, OpsError> {
+    let targets: Vec<ConfigTarget> = resources.iter().map(target).collect();
+    let mut steps = Vec::new();
+    for (resource, (target, entries)) in resources.iter().zip(edit::describe(client, &targets).await?) {
+        let entries = entries?;
+        let show = |value: &Option<String>| value.clone().unwrap_or_else(|| "not set".to_owned());
+        for edit in restoring(&resource.before) {
+            let change = KeyChange::of(&target, &edit, &entries);
+            let name = format!("{} of {target}", change.key);
+            let left = resource.after.get(&change.key).and_then(Option::as_ref);
+            // After a reset, a logger reports the level of its parent as its own.
+            let is_reset_logger = matches!(target, ConfigTarget::BrokerLogger(_)) && left.is_none();
+            let is_same =
+                change.own_before.as_ref().zip(left).is_some_and(|(now, left)| is_same_value(now, left));
+            steps.push(RestoredValue {
+                target: name,
+                owner: Some(target.to_string()),
+                now: show(&change.own_before),
+                then: show(&change.own_after),
+                is_as_left: change.own_before.as_ref() == left || is_same || is_reset_logger,
+            });
+            changes.push(change);
+        }
+    }
+    Ok(steps)
+}
+
+async fn created(
+    client: &Client,
+    topics: &BTreeMap<String, Option<String>>,
+) -> Result<Vec<RestoredValue>, OpsError> {
+    let names: Vec<&str> = topics.keys().map(String::as_str).collect();
+    let mut existing = Vec::new();
+    for (name, topic) in client.describe_topics(&names).await? {
+        match topic {
+            Err(error) if is_unknown(&error) => {
+                return Err(OpsError::failed(format!("topic \"{name}\" is already deleted")));
+            }
+            topic => existing.push(topic?),
+        }
+    }
+    // The leaders of new topics may not be ready yet, so the request is retried.
+    let wanted: Vec<_> =
+        measure::all_partitions(&existing).into_iter().map(|name| (name, OffsetSpec::Latest)).collect();
+    let ends = client.offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+    let mut steps = Vec::new();
+    for topic in &existing {
+        let name = &topic.name;
+        let id = topic.id.map(|id| id.to_string());
+        let is_same = topics.get(name).is_some_and(|made| made.is_none() || *made == id);
+        // New records in the topic would be lost.
+        let partitions = measure::all_partitions([topic]);
+        let written: Option<i64> =
+            partitions.iter().map(|partition| Some(ends.get(partition)?.as_ref().ok()?.offset?.0)).sum();
+        let records = match written {
+            Some(0) => "no records written".to_owned(),
+            Some(written) => format!("{} written", counted(written, "record")),
+            None => "number of records unknown".to_owned(),
+        };
+        steps.push(RestoredValue {
+            target: format!("topic \"{name}\""),
+            owner: None,
+            now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
+            then: "deleted with all its records".to_owned(),
+            is_as_left: is_same && written == Some(0),
+        });
+    }
+    Ok(steps)
+}
+
+async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<RestoredValue>, OpsError> {
+    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
+    let now = existing_topics(client, &names).await?;
+    let step = |topic: &TopicBefore| {
+        let exists = now.contains_key(&topic.name);
+        let partitions = counted(topic.replicas.len(), "partition");
+        RestoredValue {
+            target: format!("topic \"{}\"", topic.name),
+            owner: None,
+            now: if exists { "exists" } else { "deleted" }.to_owned(),
+            then: format!("created with {partitions}, without its records"),
+            is_as_left: !exists,
+        }
+    };
+    Ok(topics.iter().map(step).collect())
+}
+
+fn new_topic(topic: &TopicBefore) -> NewTopic {
+    NewTopic {
+        name: topic.name.clone(),
+        assignments: topic.replicas.iter().map(|ids| nodes(ids)).collect(),
+        configs: topic.configs.clone(),
+        ..NewTopic::default()
+    }
+}
+
+/// Converts the ids of brokers.
+pub fn nodes(ids: &[i32]) -> Vec<NodeId> {
+    ids.iter().copied().map(NodeId).collect()
+}
+
+/// Returns the partition of recorded replicas.
+pub fn name(partition: &ReplicasBefore) -> TopicPartition {
+    TopicPartition::new(partition.topic.as_str(), PartitionId(partition.partition))
+}
+
+async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<RestoredValue>, OpsError> {
+    let mut names: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
+    names.sort_unstable();
+    names.dedup();
+    let topics = existing_topics(client, &names).await?;
+    let under_way = client.list_reassignments(None).await?;
+    let mut steps = Vec::new();
+    for partition in partitions {
+        let name = name(partition);
+        let topic = topics.get(&partition.topic);
+        let Some(now) = topic.and_then(|topic| topic.partition(name.partition)) else {
+            return Err(OpsError::new(Kind::Failed, format!("{name} no longer exists")));
+        };
+        let target = under_way.get(&name).map(kr_client::admin::Reassignment::target);
+        let replicas: Vec<i32> = target.as_ref().unwrap_or(&now.replicas).iter().map(|node| node.0).collect();
+        steps.push(RestoredValue {
+            is_as_left: replicas == partition.after,
+            now: comma_separated(&replicas),
+            then: comma_separated(&partition.before),
+            target: name.to_string(),
+            owner: None,
+        });
+    }
+    Ok(steps)
+}
