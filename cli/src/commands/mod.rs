@@ -22,8 +22,6 @@ pub mod key;
 pub mod logdir;
 pub mod man;
 pub mod migrate;
-#[cfg(test)]
-mod one_diagnosis;
 pub mod partition;
 mod prelude;
 pub mod produce;

@@ -25,6 +25,7 @@ mod migrate_script;
 mod migrate_settings;
 mod migrate_status;
 mod migrate_verdict;
+mod one_diagnosis;
 mod operations;
 mod output;
 mod parity;

@@ -19,6 +19,7 @@ pub mod config;
 pub mod credentials;
 pub mod denied;
 pub mod diff;
+pub mod doctor;
 pub mod error;
 pub mod export;
 pub mod group;

@@ -2,10 +2,11 @@
 
 use kr_client::admin::{QuorumReplica, QuorumStatus};
 use kr_client::health::ReplicaState;
+use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 
+use super::check::{Check, DoctorRule};
 use super::evidence::Evidence;
-use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
 
 /// Maximum difference between clocks in milliseconds. A larger one affects leases and timestamps.
@@ -15,94 +16,108 @@ const SKEW_MS: i64 = 5_000;
 pub const CHECKS: &[Check] = &[
     Check {
         id: "Q01",
-        needs: &[Data::Quorum],
         severity: Severity::Error,
         title: "the quorum has no leader, or does not answer",
         fix: "metadata cannot be changed; a majority of the voters must run and reach each other",
-        judge: |evidence| {
-            let silent = evidence.silent_quorum.iter().map(|why| Symptom::of("quorum", why));
-            let leaderless =
-                of_quorum(evidence, |q| q.leader.is_none().then(|| "no known leader".to_owned()));
-            silent.chain(leaderless).collect()
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| {
+                let silent = evidence.silent_quorum.iter().map(|why| Symptom::of("quorum", why));
+                let leaderless =
+                    of_quorum(evidence, |q| q.leader.is_none().then(|| "no known leader".to_owned()));
+                silent.chain(leaderless).collect()
+            },
         },
     },
     Check {
         id: "Q02",
-        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "voter is behind",
         fix: "check its process, network and disk; see `kr quorum replication`",
-        judge: |evidence| {
-            let margin = evidence.quorum.as_ref().map(|quorum| quorum.margin(None).describe());
-            let mut symptoms = behind(evidence, |quorum| &quorum.voters, "voter");
-            symptoms.iter_mut().for_each(|symptom| symptom.add(margin.as_deref().unwrap_or_default()));
-            symptoms
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| {
+                let margin = evidence.quorum.as_ref().map(|quorum| quorum.margin(None).describe());
+                let mut symptoms = behind(evidence, |quorum| &quorum.voters, "voter");
+                symptoms.iter_mut().for_each(|symptom| symptom.add(margin.as_deref().unwrap_or_default()));
+                symptoms
+            },
         },
     },
     Check {
         id: "Q03",
-        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "observer is behind",
         fix: "a broker that is behind uses outdated metadata; see `kr quorum replication` and its log",
-        judge: |evidence| behind(evidence, |quorum| &quorum.observers, "observer"),
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| behind(evidence, |quorum| &quorum.observers, "observer"),
+        },
     },
     Check {
         id: "Q04",
-        needs: &[Data::Quorum],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "even number of voters",
         fix: "the last voter does not increase the number of tolerated failures; use an odd number",
-        judge: |evidence| {
-            of_quorum(evidence, |q| {
-                let count = q.voters.len();
-                (count > 0 && count % 2 == 0).then(|| format!("{count} voters"))
-            })
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| {
+                of_quorum(evidence, |q| {
+                    let count = q.voters.len();
+                    (count > 0 && count % 2 == 0).then(|| format!("{count} voters"))
+                })
+            },
         },
     },
     Check {
         id: "Q05",
-        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "single voter for several brokers",
         fix: "if it fails, metadata cannot be changed; run 3 controllers",
-        judge: |evidence| {
-            let brokers = evidence.brokers.len();
-            of_quorum(evidence, |q| {
-                (q.voters.len() == 1 && brokers > 1).then(|| format!("1 voter, {brokers} brokers"))
-            })
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| {
+                let brokers = evidence.brokers.len();
+                of_quorum(evidence, |q| {
+                    (q.voters.len() == 1 && brokers > 1).then(|| format!("1 voter, {brokers} brokers"))
+                })
+            },
         },
     },
     Check {
         id: "Q06",
-        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "clocks differ",
         fix: "synchronize them with NTP; otherwise timestamps, retention and time lags are wrong",
-        judge: |evidence| {
-            let now = evidence.now_ms;
-            of_quorum(evidence, |q| {
-                let replicas = q.voters.iter().chain(&q.observers);
-                let leader = replicas.clone().find(|replica| Some(replica.id) == q.leader)?;
-                let skew = leader.last_fetch_ms.filter(|ms| *ms > 0)? - now;
-                let side = if skew > 0 { "ahead of" } else { "behind" };
-                (skew.abs() > SKEW_MS)
-                    .then(|| format!("the leader's clock is {} ms {side} this machine's", skew.abs()))
-            })
+        rule: DoctorRule {
+            needs: &[Data::Quorum],
+            judge: |evidence| {
+                let now = evidence.now_ms;
+                of_quorum(evidence, |q| {
+                    let replicas = q.voters.iter().chain(&q.observers);
+                    let leader = replicas.clone().find(|replica| Some(replica.id) == q.leader)?;
+                    let skew = leader.last_fetch_ms.filter(|ms| *ms > 0)? - now;
+                    let side = if skew > 0 { "ahead of" } else { "behind" };
+                    (skew.abs() > SKEW_MS)
+                        .then(|| format!("the leader's clock is {} ms {side} this machine's", skew.abs()))
+                })
+            },
         },
     },
     Check {
         id: "Q07",
-        needs: &[],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "metadata is stored in ZooKeeper",
         fix: "Apache Kafka 4.0 and newer require KRaft; see `kr migrate`",
-        judge: |evidence| {
-            if evidence.is_zookeeper {
-                vec![Symptom::of("cluster", "no metadata quorum")]
-            } else {
-                Vec::new()
-            }
+        rule: DoctorRule {
+            needs: &[],
+            judge: |evidence| {
+                if evidence.is_zookeeper {
+                    vec![Symptom::of("cluster", "no metadata quorum")]
+                } else {
+                    Vec::new()
+                }
+            },
         },
     },
 ];

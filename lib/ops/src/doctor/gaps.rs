@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_ops::report::Failure;
-
-use super::finding::Check;
+use super::check::Check;
+use crate::report::Failure;
 
 /// Kind of data that checks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +44,8 @@ impl Gaps {
     pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<&'static str>, Vec<Failure>) {
         let (mut skipped, mut failures) = (BTreeSet::new(), Vec::new());
         for ((data, _), (failure, count)) in &self.0 {
-            let affected = checks.iter().filter(|check| check.needs.iter().any(|need| data.contains(need)));
+            let affected =
+                checks.iter().filter(|check| check.rule.needs.iter().any(|need| data.contains(need)));
             let ids: Vec<&'static str> = affected.map(|check| check.id).collect();
             if ids.is_empty() {
                 continue;

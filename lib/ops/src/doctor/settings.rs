@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::check::{Check, DoctorRule};
 use super::evidence::Evidence;
-use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
 
 /// Configs that should be equal on all brokers, because clients depend on the broker that responds.
@@ -23,69 +25,78 @@ const SHARED: [&str; 9] = [
 pub const CHECKS: &[Check] = &[
     Check {
         id: "S01",
-        needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "unclean leader election is enabled",
         fix: "acknowledged records may be lost; set unclean.leader.election.enable=false unless you accept that",
-        judge: unclean,
+        rule: DoctorRule { needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs], judge: unclean },
     },
     Check {
         id: "S02",
-        needs: &[Data::BrokerConfigs],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "topics are created automatically",
         fix: "a misspelled name creates a topic; set auto.create.topics.enable=false",
-        judge: |evidence| of_brokers(evidence, "auto.create.topics.enable", |value| value == "true"),
+        rule: DoctorRule {
+            needs: &[Data::BrokerConfigs],
+            judge: |evidence| of_brokers(evidence, "auto.create.topics.enable", |value| value == "true"),
+        },
     },
     Check {
         id: "S03",
-        needs: &[Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "new topics get one replica",
         fix: "set default.replication.factor=3",
-        judge: |evidence| {
-            if evidence.in_service().count() < 3 {
-                return Vec::new();
-            }
-            of_brokers(evidence, "default.replication.factor", |value| value == "1")
+        rule: DoctorRule {
+            needs: &[Data::BrokerConfigs],
+            judge: |evidence| {
+                if evidence.in_service().count() < 3 {
+                    return Vec::new();
+                }
+                of_brokers(evidence, "default.replication.factor", |value| value == "1")
+            },
         },
     },
     Check {
         id: "S04",
-        needs: &[Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "brokers have different settings",
         fix: "the effective value depends on the broker that answers; set the same value on all brokers",
-        judge: different_settings,
+        rule: DoctorRule { needs: &[Data::BrokerConfigs], judge: different_settings },
     },
     Check {
         id: "S05",
-        needs: &[Data::Topics],
         severity: Severity::Error,
         title: "internal topic has one replica",
         fix: "losing its broker stops groups or transactions; run `kr topic set-rf TOPIC 3`",
-        judge: |evidence| {
-            if evidence.in_service().count() < 3 {
-                return Vec::new();
-            }
-            let is_thin = |topic: &&kr_client::cluster_view::Topic| {
-                topic.is_internal && topic.partitions.iter().any(|partition| partition.replicas.len() < 2)
-            };
-            let thin = evidence.topics.iter().filter(is_thin);
-            thin.map(|topic| Symptom::of(format!("topic {}", topic.name), "1 replica")).collect()
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| {
+                if evidence.in_service().count() < 3 {
+                    return Vec::new();
+                }
+                let is_thin = |topic: &&kr_client::cluster_view::Topic| {
+                    topic.is_internal && topic.partitions.iter().any(|partition| partition.replicas.len() < 2)
+                };
+                let thin = evidence.topics.iter().filter(is_thin);
+                thin.map(|topic| Symptom::of(format!("topic {}", topic.name), "1 replica")).collect()
+            },
         },
     },
     Check {
         id: "S06",
-        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "__consumer_offsets is not compacted",
         fix: "it grows without limit or loses offsets; set cleanup.policy=compact on it",
-        judge: |evidence| {
-            let policy =
-                evidence.topic_configs.get("__consumer_offsets").and_then(|c| c.get("cleanup.policy"));
-            let wrong = policy.filter(|policy| policy.value != "compact");
-            wrong.map(|policy| Symptom::of("topic __consumer_offsets", &policy.value)).into_iter().collect()
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| {
+                let policy =
+                    evidence.topic_configs.get("__consumer_offsets").and_then(|c| c.get("cleanup.policy"));
+                let wrong = policy.filter(|policy| policy.value != "compact");
+                wrong
+                    .map(|policy| Symptom::of("topic __consumer_offsets", &policy.value))
+                    .into_iter()
+                    .collect()
+            },
         },
     },
 ];

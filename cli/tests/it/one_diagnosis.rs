@@ -13,12 +13,11 @@ use kr_monitor::snapshot::{
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::why;
+use kr_ops::doctor::checks;
+use kr_ops::doctor::evidence::{Evidence, Setting};
 use kr_ops::partition::observe::ReplicaRow;
 use kr_ops::partition::reasons::{Facts, ReplicaObservations, State};
 use kr_wire::ids::{NodeId, PartitionId};
-
-use super::doctor::checks;
-use super::doctor::evidence::{Evidence, Setting};
 
 const REPLICAS: [i32; 4] = [1, 2, 3, 4];
 
@@ -112,7 +111,8 @@ impl Scenario {
             under_way: Some(BTreeMap::from([(Self::topic_partition(), moving)])),
             ..Evidence::default()
         };
-        let finds = |id: &str| checks().any(|check| check.id == id && !(check.judge)(&evidence).is_empty());
+        let finds =
+            |id: &str| checks().any(|check| check.id == id && !(check.rule.judge)(&evidence).is_empty());
         let state = match () {
             () if finds("P01") => "offline",
             () if finds("P02") => "below min ISR",

@@ -3,97 +3,116 @@
 use std::collections::BTreeSet;
 
 use kr_client::health::{BlockingTransaction, StuckRebalance, is_rebalancing};
-use kr_ops::config::throttle_keys::{RATES, REPLICAS};
+use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 
+use super::check::{Check, DoctorRule};
 use super::evidence::Evidence;
-use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
+use crate::config::throttle_keys::{RATES, REPLICAS};
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "A01",
-        needs: &[Data::Reassignments],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "partitions are being reassigned",
         fix: "show the progress with `kr reassign status`",
-        judge: |evidence| {
-            let count = evidence.under_way.as_ref().map_or(0, std::collections::BTreeMap::len);
-            if count == 0 { Vec::new() } else { vec![Symptom::of("cluster", counted(count, "partition"))] }
+        rule: DoctorRule {
+            needs: &[Data::Reassignments],
+            judge: |evidence| {
+                let count = evidence.under_way.as_ref().map_or(0, std::collections::BTreeMap::len);
+                if count == 0 {
+                    Vec::new()
+                } else {
+                    vec![Symptom::of("cluster", counted(count, "partition"))]
+                }
+            },
         },
     },
     Check {
         id: "A02",
-        needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs, Data::Reassignments],
         severity: Severity::Warning,
         title: "throttle without a reassignment",
         fix: "replicas that fall behind cannot catch up; remove it with `kr throttle clear --stale`",
-        judge: stale_throttles,
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs, Data::Reassignments],
+            judge: stale_throttles,
+        },
     },
     Check {
         id: "A03",
-        needs: &[Data::Reassignments],
         severity: Severity::Error,
         title: "reassignment waits for a broker that is down or fenced",
         fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel`",
-        judge: |evidence| {
-            let alive: BTreeSet<_> = evidence.in_service().map(|broker| broker.id).collect();
-            let moving = evidence.under_way.iter().flatten();
-            let waits = moving.filter_map(|(name, moving)| {
-                let missing = moving.adding.iter().find(|node| !alive.contains(node))?;
-                Some(Symptom::of(name.to_string(), format!("adds broker {missing}")))
-            });
-            waits.collect()
+        rule: DoctorRule {
+            needs: &[Data::Reassignments],
+            judge: |evidence| {
+                let alive: BTreeSet<_> = evidence.in_service().map(|broker| broker.id).collect();
+                let moving = evidence.under_way.iter().flatten();
+                let waits = moving.filter_map(|(name, moving)| {
+                    let missing = moving.adding.iter().find(|node| !alive.contains(node))?;
+                    Some(Symptom::of(name.to_string(), format!("adds broker {missing}")))
+                });
+                waits.collect()
+            },
         },
     },
     Check {
         id: "A04",
-        needs: &[Data::Groups],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "group is rebalancing",
         fix: "if this continues, run `kr group explain GROUP`",
-        judge: |evidence| {
-            let stuck: BTreeSet<&str> =
-                evidence.rebalances.iter().map(|stuck| stuck.group.as_str()).collect();
-            let groups = evidence.groups.iter().filter(|group| !stuck.contains(group.id.as_str()));
-            let groups = groups.filter_map(|group| {
-                let state = group.state.as_deref().filter(|state| is_rebalancing(state))?;
-                Some(Symptom::of(format!("group {}", group.id), state))
-            });
-            groups.collect()
+        rule: DoctorRule {
+            needs: &[Data::Groups],
+            judge: |evidence| {
+                let stuck: BTreeSet<&str> =
+                    evidence.rebalances.iter().map(|stuck| stuck.group.as_str()).collect();
+                let groups = evidence.groups.iter().filter(|group| !stuck.contains(group.id.as_str()));
+                let groups = groups.filter_map(|group| {
+                    let state = group.state.as_deref().filter(|state| is_rebalancing(state))?;
+                    Some(Symptom::of(format!("group {}", group.id), state))
+                });
+                groups.collect()
+            },
         },
     },
     Check {
         id: "A05",
-        needs: &[Data::Groups, Data::Rebalances],
         severity: Severity::Warning,
         title: "rebalance is stuck",
         fix: "a member that does not poll delays it until max.poll.interval.ms; see `kr group describe GROUP`",
-        judge: |evidence| {
-            let symptom = |stuck: &StuckRebalance| {
-                let seconds = StuckRebalance::AFTER.as_secs();
-                let seen = format!("{} for at least {seconds} s: {}", stuck.state, stuck.describe());
-                Symptom::of(format!("group {}", stuck.group), seen)
-            };
-            evidence.rebalances.iter().map(symptom).collect()
+        rule: DoctorRule {
+            needs: &[Data::Groups, Data::Rebalances],
+            judge: |evidence| {
+                let symptom = |stuck: &StuckRebalance| {
+                    let seconds = StuckRebalance::AFTER.as_secs();
+                    let seen = format!("{} for at least {seconds} s: {}", stuck.state, stuck.describe());
+                    Symptom::of(format!("group {}", stuck.group), seen)
+                };
+                evidence.rebalances.iter().map(symptom).collect()
+            },
         },
     },
     Check {
         id: "A06",
-        needs: &[Data::Topics, Data::Transactions],
         severity: Severity::Error,
         title: "hanging transaction",
         fix: "list the blocked groups with `kr txn hung`, and end the transaction with `kr txn hung --abort`",
-        judge: |evidence| transactions(evidence, true),
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::Transactions],
+            judge: |evidence| transactions(evidence, true),
+        },
     },
     Check {
         id: "A07",
-        needs: &[Data::Topics, Data::Transactions],
         severity: Severity::Warning,
         title: "open transaction without recent writes",
         fix: "it is unknown whether it hangs; remove the cause that is named, then run `kr txn hung`",
-        judge: |evidence| transactions(evidence, false),
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::Transactions],
+            judge: |evidence| transactions(evidence, false),
+        },
     },
 ];
 

@@ -14,16 +14,15 @@ use kr_client::health::{
 };
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
-use kr_ops::cluster::unconfirmed::{self, no_answer_within};
-use kr_ops::error::Kind;
-use kr_ops::report::{Failure, hidden_failure};
-use kr_ops::topic::health::led_by_answering;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::gaps::{Data, Gaps};
-use crate::error::CliError;
+use crate::cluster::unconfirmed::{self, no_answer_within};
+use crate::error::{Kind, OpsError};
+use crate::report::{Failure, hidden_failure};
+use crate::topic::health::led_by_answering;
 
 /// Maximum time to wait for nodes that may be down.
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -87,7 +86,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// Reads the data that the checks need. It fails only if the list of brokers or topics is unavailable.
-    pub async fn gather(client: &Client, needs: &BTreeSet<Data>) -> Result<Self, CliError> {
+    pub async fn gather(client: &Client, needs: &BTreeSet<Data>) -> Result<Self, OpsError> {
         let mut evidence = Self { brokers: client.describe_cluster().await?.brokers, ..Self::default() };
         evidence.topics = client.list_topics().await?;
         evidence.note_hidden(client, Listing::Topics, Data::Topics).await;

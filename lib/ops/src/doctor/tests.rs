@@ -108,7 +108,7 @@ fn healthy() -> Evidence {
 }
 
 fn found(evidence: &Evidence) -> Vec<&'static str> {
-    let sick = checks().filter(|check| !(check.judge)(evidence).is_empty());
+    let sick = checks().filter(|check| !(check.rule.judge)(evidence).is_empty());
     sick.map(|check| check.id).collect()
 }
 

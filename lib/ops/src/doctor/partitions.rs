@@ -5,145 +5,162 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::Cause;
+use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
+use super::check::{Check, DoctorRule};
 use super::evidence::Evidence;
-use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "P01",
-        needs: &[Data::Topics],
         severity: Severity::Error,
         title: "partition without a leader",
         fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
-        judge: |evidence| of_partitions(evidence, |_, _, p| p.leader.is_none(), "replicas"),
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| of_partitions(evidence, |_, _, p| p.leader.is_none(), "replicas"),
+        },
     },
     Check {
         id: "P02",
-        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Error,
         title: "fewer replicas in sync than min.insync.replicas",
         fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
-        judge: |evidence| {
-            let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
-                p.leader.is_some() && e.replication(t, p).is_under_min(e.min_isr(t)) == Some(true)
-            };
-            of_partitions(evidence, is_so, "in sync")
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| {
+                let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
+                    p.leader.is_some() && e.replication(t, p).is_under_min(e.min_isr(t)) == Some(true)
+                };
+                of_partitions(evidence, is_so, "in sync")
+            },
         },
     },
     Check {
         id: "P03",
-        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "in-sync replicas are at min.insync.replicas",
         fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
-        judge: |evidence| {
-            let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
-                let replication = e.replication(t, p);
-                p.leader.is_some()
-                    && replication.is_under_replicated()
-                    && replication.is_at_min(e.min_isr(t)) == Some(true)
-            };
-            of_partitions(evidence, is_so, "in sync")
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| {
+                let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
+                    let replication = e.replication(t, p);
+                    p.leader.is_some()
+                        && replication.is_under_replicated()
+                        && replication.is_at_min(e.min_isr(t)) == Some(true)
+                };
+                of_partitions(evidence, is_so, "in sync")
+            },
         },
     },
     Check {
         id: "P04",
-        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "under-replicated partition",
         fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
-        judge: |evidence| {
-            let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
-                p.leader.is_some() && e.replication(t, p).is_under_replicated()
-            };
-            of_partitions(evidence, is_so, "in sync")
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| {
+                let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
+                    p.leader.is_some() && e.replication(t, p).is_under_replicated()
+                };
+                of_partitions(evidence, is_so, "in sync")
+            },
         },
     },
     Check {
         id: "P05",
-        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "topic with one replica",
         fix: "losing one disk loses its records; run `kr topic set-rf TOPIC 3`",
-        judge: |evidence| of_topics(evidence, |e, t| factor(t) == Some(1) && e.in_service().count() > 1),
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| of_topics(evidence, |e, t| factor(t) == Some(1) && e.in_service().count() > 1),
+        },
     },
     Check {
         id: "P06",
-        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "fewer replicas than min.insync.replicas",
         fix: "acks=all gives fewer copies than intended, and is rejected before Kafka 3.7; increase the replication factor",
-        judge: |evidence| of_topics(evidence, |e, t| factor(t) < min_isr(e, t)),
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| of_topics(evidence, |e, t| factor(t) < min_isr(e, t)),
+        },
     },
     Check {
         id: "P07",
-        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "replication factor equals min.insync.replicas",
         fix: "restarting any broker stops producers with acks=all; increase the replication factor",
-        judge: |evidence| of_topics(evidence, |e, t| factor(t) > Some(1) && factor(t) == min_isr(e, t)),
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| of_topics(evidence, |e, t| factor(t) > Some(1) && factor(t) == min_isr(e, t)),
+        },
     },
     Check {
         id: "P08",
-        needs: &[Data::Topics, Data::TopicConfigs],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "min.insync.replicas=1 with several replicas",
         fix: "acks=all then guarantees a single copy; run `kr topic config set TOPIC min.insync.replicas=2`",
-        judge: |evidence| of_topics(evidence, |e, t| factor(t) >= Some(3) && min_isr(e, t) == Some(1)),
+        rule: DoctorRule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |evidence| of_topics(evidence, |e, t| factor(t) >= Some(3) && min_isr(e, t) == Some(1)),
+        },
     },
     Check {
         id: "P09",
-        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "all replicas in one rack",
         fix: "spread them over racks with `kr reassign plan racks`",
-        judge: one_rack,
+        rule: DoctorRule { needs: &[Data::Topics], judge: one_rack },
     },
     Check {
         id: "P10",
-        needs: &[Data::Topics],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "partitions not led by their preferred leader",
         fix: "run `kr partition leaders elect --preferred --all`",
-        judge: leaders_not_preferred,
+        rule: DoctorRule { needs: &[Data::Topics], judge: leaders_not_preferred },
     },
     Check {
         id: "P11",
-        needs: &[Data::Topics],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "broker leads many more partitions than others",
         fix: "balance the leaders with `kr reassign plan leaders`",
-        judge: |evidence| skew(evidence, |p| p.leader.into_iter().collect(), "leads"),
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| skew(evidence, |p| p.leader.into_iter().collect(), "leads"),
+        },
     },
     Check {
         id: "P12",
-        needs: &[Data::Topics],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "broker has many more replicas than others",
         fix: "balance the replicas with `kr reassign plan rebalance`",
-        judge: |evidence| skew(evidence, |p| p.replicas.clone(), "holds"),
+        rule: DoctorRule {
+            needs: &[Data::Topics],
+            judge: |evidence| skew(evidence, |p| p.replicas.clone(), "holds"),
+        },
     },
     Check {
         id: "P13",
-        needs: &[Data::Topics],
         severity: Severity::Error,
         title: "replicas on a broker that is not part of the cluster",
         fix: "bring that broker back, or move its replicas with `kr reassign plan drain ID`",
-        judge: replicas_on_unknown_brokers,
+        rule: DoctorRule { needs: &[Data::Topics], judge: replicas_on_unknown_brokers },
     },
     Check {
         id: "P14",
-        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "partitions of a topic have different numbers of replicas",
         fix: "some tolerate fewer failures than others; give all the same number with `kr topic set-rf TOPIC N`",
-        judge: uneven_replicas,
+        rule: DoctorRule { needs: &[Data::Topics], judge: uneven_replicas },
     },
 ];
 

@@ -2,107 +2,124 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
+use super::check::{Check, DoctorRule};
 use super::evidence::Evidence;
-use super::finding::{Check, Severity, Symptom};
 use super::gaps::Data;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "B01",
-        needs: &[],
         severity: Severity::Error,
         title: "broker is fenced",
         fix: "the broker is registered but not active: check its log, start it, or remove it with `kr broker unregister ID`",
-        judge: |evidence| {
-            let fenced = evidence.brokers.iter().filter(|broker| broker.is_fenced == Some(true));
-            fenced
-                .map(|broker| Symptom::of(format!("broker {}", broker.id), broker.address.to_string()))
-                .collect()
+        rule: DoctorRule {
+            needs: &[],
+            judge: |evidence| {
+                let fenced = evidence.brokers.iter().filter(|broker| broker.is_fenced == Some(true));
+                fenced
+                    .map(|broker| Symptom::of(format!("broker {}", broker.id), broker.address.to_string()))
+                    .collect()
+            },
         },
     },
     Check {
         id: "B02",
-        needs: &[],
         severity: Severity::Error,
         title: "broker cannot be reached from this machine",
         fix: "start it if it is down; clients connect to every broker, so check its advertised.listeners, DNS and firewalls",
-        judge: |evidence| {
-            let leads = |id: &NodeId| evidence.partitions().filter(|(_, p)| p.leader == Some(*id)).count();
-            let symptom = |(id, why): (&NodeId, &String)| {
-                let leads = match leads(id) {
-                    0 => String::new(),
-                    count => {
-                        format!("; other brokers report it as the leader of {}", counted(count, "partition"))
-                    }
+        rule: DoctorRule {
+            needs: &[],
+            judge: |evidence| {
+                let leads =
+                    |id: &NodeId| evidence.partitions().filter(|(_, p)| p.leader == Some(*id)).count();
+                let symptom = |(id, why): (&NodeId, &String)| {
+                    let leads = match leads(id) {
+                        0 => String::new(),
+                        count => {
+                            format!(
+                                "; other brokers report it as the leader of {}",
+                                counted(count, "partition")
+                            )
+                        }
+                    };
+                    Symptom::of(format!("broker {id}"), format!("{why}{leads}"))
                 };
-                Symptom::of(format!("broker {id}"), format!("{why}{leads}"))
-            };
-            evidence.unreachable.iter().map(symptom).collect()
+                evidence.unreachable.iter().map(symptom).collect()
+            },
         },
     },
     Check {
         id: "B03",
-        needs: &[Data::LogDirs],
         severity: Severity::Error,
         title: "log directory is offline",
         fix: "check the disk and the log of the broker; the replicas in this directory are offline",
-        judge: |evidence| of_dirs(evidence, |dir| dir.failure.as_ref().map(std::string::ToString::to_string)),
+        rule: DoctorRule {
+            needs: &[Data::LogDirs],
+            judge: |evidence| {
+                of_dirs(evidence, |dir| dir.failure.as_ref().map(std::string::ToString::to_string))
+            },
+        },
     },
     Check {
         id: "B04",
-        needs: &[Data::LogDirs],
         severity: Severity::Error,
         title: "log directory is nearly full",
         fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
-        judge: |evidence| of_dirs(evidence, |dir| fullness(dir, 95, 101)),
+        rule: DoctorRule {
+            needs: &[Data::LogDirs],
+            judge: |evidence| of_dirs(evidence, |dir| fullness(dir, 95, 101)),
+        },
     },
     Check {
         id: "B05",
-        needs: &[Data::LogDirs],
         severity: Severity::Warning,
         title: "log directory is filling up",
         fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",
-        judge: |evidence| of_dirs(evidence, |dir| fullness(dir, 85, 95)),
+        rule: DoctorRule {
+            needs: &[Data::LogDirs],
+            judge: |evidence| of_dirs(evidence, |dir| fullness(dir, 85, 95)),
+        },
     },
     Check {
         id: "B06",
-        needs: &[Data::Versions],
         severity: Severity::Warning,
         title: "brokers support different features",
         fix: "finish the rolling upgrade before you upgrade features",
-        judge: mixed_versions,
+        rule: DoctorRule { needs: &[Data::Versions], judge: mixed_versions },
     },
     Check {
         id: "B07",
-        needs: &[],
         severity: Severity::Warning,
         title: "only some brokers have a rack",
         fix: "set broker.rack on every broker; until then, replicas are placed without regard to racks",
-        judge: |evidence| {
-            let without: Vec<String> = evidence
-                .brokers
-                .iter()
-                .filter(|broker| broker.rack.is_none())
-                .map(|broker| broker.id.to_string())
-                .collect();
-            if without.is_empty() || without.len() == evidence.brokers.len() {
-                return Vec::new();
-            }
-            vec![Symptom::of("cluster", format!("without a rack: {}", without.join(",")))]
+        rule: DoctorRule {
+            needs: &[],
+            judge: |evidence| {
+                let without: Vec<String> = evidence
+                    .brokers
+                    .iter()
+                    .filter(|broker| broker.rack.is_none())
+                    .map(|broker| broker.id.to_string())
+                    .collect();
+                if without.is_empty() || without.len() == evidence.brokers.len() {
+                    return Vec::new();
+                }
+                vec![Symptom::of("cluster", format!("without a rack: {}", without.join(",")))]
+            },
         },
     },
     Check {
         id: "B08",
-        needs: &[Data::Versions],
-        severity: Severity::Info,
+        severity: Severity::Information,
         title: "feature can be upgraded",
         fix: "all nodes support a higher level: see `kr feature list`",
-        judge: outdated_feature_levels,
+        rule: DoctorRule { needs: &[Data::Versions], judge: outdated_feature_levels },
     },
 ];
 

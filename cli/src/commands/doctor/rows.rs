@@ -1,0 +1,132 @@
+//! Output of the findings and checks of `kr doctor`.
+
+use kr_kafka::finding::Severity;
+use kr_ops::doctor::check::{Check, Finding};
+
+use crate::commands::prelude::*;
+use crate::severity::severity_cell;
+
+/// Severity of a finding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "Severity")]
+enum SeverityField {
+    /// Worth knowing, not a problem
+    Info,
+    /// Will become a problem with the next failure
+    Warning,
+    /// Causes harm now
+    Error,
+}
+
+impl SeverityField {
+    fn of(severity: Severity) -> Self {
+        match severity {
+            Severity::Information => Self::Info,
+            Severity::Warning => Self::Warning,
+            // Only the checks of a migration find blockers.
+            Severity::Error | Severity::Blocker => Self::Error,
+        }
+    }
+
+    fn severity(self) -> Severity {
+        match self {
+            Self::Info => Severity::Information,
+            Self::Warning => Severity::Warning,
+            Self::Error => Severity::Error,
+        }
+    }
+}
+
+/// A finding.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Finding")]
+pub struct FindingRow {
+    /// The check that found it.
+    check: &'static str,
+    severity: SeverityField,
+    /// Title of the problem.
+    title: &'static str,
+    /// Affected object.
+    target: String,
+    /// Observed values.
+    evidence: String,
+    /// Suggested fix.
+    fix: &'static str,
+}
+
+impl From<&Finding> for FindingRow {
+    fn from(finding: &Finding) -> Self {
+        Self {
+            check: finding.check.id,
+            severity: SeverityField::of(finding.severity()),
+            title: finding.check.title,
+            target: finding.symptom.subject.clone(),
+            evidence: finding.symptom.evidence.clone(),
+            fix: finding.fix(),
+        }
+    }
+}
+
+impl Item for FindingRow {
+    const KIND: &'static str = "kr.doctor/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        let table = Table::of_items(
+            items,
+            &[
+                ("CHECK", |row| Cell::text(row.check)),
+                ("SEVERITY", |row| severity_cell(row.severity.severity(), Severity::short_name)),
+                ("WHAT", |row| Cell::text(row.title)),
+                ("WHERE", |row| Cell::text(&row.target)),
+                ("SEEN", |row| Cell::text(&row.evidence)),
+            ],
+        );
+        page.table_or(&table, "no problems found");
+        let mut fixes: Vec<(&str, &str)> = items.iter().map(|finding| (finding.check, finding.fix)).collect();
+        fixes.dedup();
+        if !fixes.is_empty() {
+            page.heading("What to do");
+        }
+        for (check, fix) in fixes {
+            page.line(&format!("{check}  {fix}"));
+        }
+    }
+
+    fn name(&self) -> String {
+        self.check.to_owned()
+    }
+}
+
+published!(FindingRow, "doctor");
+
+/// Entry in the list of checks.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct CheckRow {
+    check: &'static str,
+    severity: SeverityField,
+    title: &'static str,
+    fix: &'static str,
+}
+
+impl From<&Check> for CheckRow {
+    fn from(check: &Check) -> Self {
+        Self {
+            check: check.id,
+            severity: SeverityField::of(check.severity),
+            title: check.title,
+            fix: check.fix,
+        }
+    }
+}
+
+impl Item for CheckRow {
+    const KIND: &'static str = "kr.doctor.list/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("CHECK", |row| Cell::text(row.check)),
+        ("SEVERITY", |row| Cell::text(row.severity.severity().short_name())),
+        ("WHAT", |row| Cell::text(row.title)),
+    ];
+}
+
+published!(CheckRow, "doctor");
