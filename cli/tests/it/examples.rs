@@ -97,7 +97,9 @@ fn commands_in_messages_exist_and_have_these_options() {
     // The match ends before the first value that is inserted at run time.
     let pattern = Regex::new(r#"`(kr [^`{"]*)[`{]"#).unwrap();
     let mut found = Vec::new();
-    for package in ["cli", "client", "devcluster/cluster", "migrate", "records", "tui"] {
+    for package in
+        ["cli", "devcluster/cluster", "lib/client", "lib/monitor", "lib/ops", "lib/records", "migrate", "tui"]
+    {
         commands_in_messages(&repository.join(package).join("src"), &pattern, &mut found);
     }
     assert!(found.len() > 100, "commands are found: {found:?}");
