@@ -5,7 +5,9 @@
 mod groups;
 pub(crate) mod listeners;
 pub(crate) mod login;
+pub(crate) mod node_secret;
 mod principal_rules;
+pub(crate) mod window;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -19,9 +21,9 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use self::listeners::{ListenerConfig, Listeners};
 use self::login::ListenerError;
+use self::node_secret::NodeSecret;
+use self::window::Window;
 use crate::fault_rules::FaultRules;
-use crate::network::login::node::NodeSecret;
-use crate::quota::meter::Window;
 use crate::seed::Seed;
 
 pub(crate) use groups::list_entries;

@@ -22,8 +22,11 @@ mod network;
 mod node;
 mod observation;
 mod output;
+mod partition_key;
+mod peers;
 mod quorum;
 mod quota;
+mod request;
 mod seed;
 mod selection;
 mod start;
@@ -37,6 +40,8 @@ pub use kr_metadata::snapshot::SnapshotError;
 pub use api::table::served;
 pub use config::listeners::{ListenerConfig, Listeners, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
+pub use config::node_secret::{NODE_LOGIN_PREFIX, NodeSecret};
+pub use config::window::Window;
 pub use config::{
     BadProperty, NodeConfig, Profile, QuorumMode, Roles, Settings, SettingsError, StoreCheck, Voter,
     check_property,
@@ -49,12 +54,10 @@ pub use fault_rules::{
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]
 pub use mutants::Mutants;
-pub use network::login::node::{NODE_LOGIN_PREFIX, NodeSecret};
 pub use network::login::scram_records;
 pub use node::Node;
 pub use observation::{FaultHit, Observation, ObservedDetail, RequestCounts, RequestOutcome, ServedRequest};
 pub use output::{Level, Output};
-pub use quota::meter::Window;
 pub use seed::Seed;
 pub use selection::{Api, RequestInfo, Selector, SelectorError, Source, Subject};
 pub use start::{StartError, format};

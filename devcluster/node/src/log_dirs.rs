@@ -12,8 +12,8 @@ use kr_log::meta_properties::MetaProperties;
 use kr_log::{DirEntry, Disk, LogError, clean_shutdown, partition_metadata};
 use kr_wire::ids::{DirectoryId, PartitionId};
 
-use crate::broker::replica::partition::PartitionKey;
 use crate::config::NodeConfig;
+use crate::partition_key::PartitionKey;
 
 /// Log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]

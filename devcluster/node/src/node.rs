@@ -11,6 +11,7 @@ use kr_log::LogError;
 use kr_metadata::image::ResourceType;
 use kr_wire::time::{Mono, Now};
 
+use crate::api::gate::Gate;
 use crate::api::refused_clients::RefusedClients;
 use crate::broker::Broker;
 use crate::broker::driver::{BrokerDriver, Next};
@@ -19,16 +20,15 @@ use crate::controller::registration::ControllerRegistration;
 use crate::controller::{ControllerDriver, ControllerState};
 use crate::env::{Env, FlushPurpose, LocalEvent};
 use crate::event::{ConnId, Event, FlushToken, LinkDownReason, LinkId};
-use crate::network::calls::response_of;
 use crate::network::conns::ClosedConn;
-use crate::network::endpoint::LocalEndpoint;
-use crate::network::forward::{ForwardDriver, Forwards};
 use crate::network::links::{CallFailure, CallTag, Ended};
-use crate::network::login::gate::Gate;
 use crate::observation::{Observation, ObservedDetail, RequestOutcome};
 use crate::output::{Level, Output};
+use crate::peers::calls::response_of;
+use crate::peers::forward::{ForwardDriver, Forwards};
 use crate::quorum::driver::QuorumDriver;
 use crate::quorum::{Quorum, QuorumChange};
+use crate::request::endpoint::LocalEndpoint;
 use crate::status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
 
 /// Kafka node. See the crate documentation for its usage.
@@ -316,7 +316,8 @@ impl Node {
                 self.frame(conn, frame);
                 moved = true;
             }
-            while let Some((conn, frame)) = self.env.next_unmuted() {
+            while let Some((conn, frame)) = self.env.mutes.next_unmuted(self.env.now.mono, &mut self.env.out)
+            {
                 self.unmuted_frame(conn, frame);
                 moved = true;
             }

@@ -10,8 +10,8 @@ use kr_wire::time::Now;
 
 use crate::access::{Access, Authorizer};
 use crate::config::{NodeConfig, Settings};
-use crate::network::request::Context;
 use crate::quota::Quotas;
+use crate::request::Context;
 
 /// The cluster as one node sees it during one event.
 pub(crate) struct ClusterView<'a> {

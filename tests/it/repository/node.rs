@@ -6,7 +6,7 @@ const NODE: &str = "devcluster/node/src/";
 const COORDINATOR: &str = "devcluster/coordinator/src/";
 
 /// Folders of the node, each with the modules that it must not use.
-const NODE_LAYERS: [(&str, &[&str]); 9] = [
+const NODE_LAYERS: [(&str, &[&str]); 11] = [
     ("api/handlers", &["node", "api/dispatch"]),
     ("broker", &["node", "api", "controller"]),
     ("broker/txn", &["broker/driver"]),
@@ -15,7 +15,9 @@ const NODE_LAYERS: [(&str, &[&str]); 9] = [
     ("broker/replica", &["broker/driver", "broker/txn", "broker/group", "broker/share"]),
     ("controller", &["node", "api", "broker"]),
     ("quorum", &["node", "api", "broker", "controller"]),
-    ("network", &["node", "api", "broker", "controller"]),
+    ("peers", &["node", "api", "broker", "controller"]),
+    ("env", &["node", "api", "broker", "controller", "peers", "quorum"]),
+    ("network", &["node", "api", "broker", "controller", "peers", "quorum", "env"]),
 ];
 
 /// Folders of the coordinators, each with the modules that it must not use.

@@ -4,6 +4,7 @@
 //! in the table of APIs. Without `authorizer.class.name`, ACLs are stored but everything is allowed.
 
 mod audit;
+pub(crate) mod principal;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +23,7 @@ use kr_wire::topic_ref::TopicRef;
 
 use self::audit::Audit;
 pub(crate) use self::audit::AuditLine;
-use crate::network::principal::Principal;
+use self::principal::Principal;
 
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 

@@ -23,18 +23,18 @@ use super::route::{Precheck, Route, request};
 use super::subjects::subjects;
 use super::unserved::{self, Unserved};
 use super::{access, faults, table};
+use crate::config::node_secret::offered_secret;
 use crate::controller::{Decide, not_controller};
+use crate::env::responses::failed_envelope;
 use crate::event::{ConnId, Listener};
 use crate::network::conns::Origin;
 use crate::network::login::Stage;
-use crate::network::login::node::offered_secret;
-use crate::network::refusals::refuse;
-use crate::network::rejected_items::{RejectedItem, ResponseChanges, empty_response, with_rejected};
-use crate::network::request::{Answer, Context};
-use crate::network::responses::failed_envelope;
 use crate::node::Node;
 use crate::observation::ObservedDetail;
 use crate::output::Level;
+use crate::request::refusals::refuse;
+use crate::request::rejected_items::{RejectedItem, ResponseChanges, empty_response, with_rejected};
+use crate::request::{Answer, Context};
 
 impl Node {
     /// Handles a complete frame of an inbound connection.
@@ -124,7 +124,7 @@ impl Node {
         self.env.authorizer.prepare(&ctx.principal, self.quorum.image(), &*self.env.disk);
         let Body::Message(request) = &mut body else { return self.route(ctx, body, frame) };
         let rules = table::access_rules(ctx.api_key, ctx.listener);
-        match access::authorize(rules, &self.env.view(&self.quorum), ctx, request) {
+        match access::authorize(rules, &self.quorum.view(&self.env), ctx, request) {
             Ok(None) => self.route(ctx, body, frame),
             Ok(Some(changes)) => {
                 let remainder = self.register_remainder(ctx, changes);
@@ -157,7 +157,7 @@ impl Node {
                 });
                 answer.unwrap_or_else(|| Answer::HangUp("not a broker".to_owned()))
             }
-            Some(Route::Raft(convert)) => match convert(&self.env.view(&self.quorum), ctx, body) {
+            Some(Route::Raft(convert)) => match convert(&self.quorum.view(&self.env), ctx, body) {
                 Ok(request) => {
                     self.raft_event(kr_raft::Event::Request { id: kr_raft::RequestId(ctx.token.0), request });
                     Answer::Later
@@ -189,7 +189,7 @@ impl Node {
         mut request: RequestKind,
         frame: Option<Bytes>,
     ) -> Answer {
-        let view = self.env.view(&self.quorum);
+        let view = self.quorum.view(&self.env);
         let rejected = precheck.map(|check| check(&view, &mut request)).unwrap_or_default();
         if rejected.is_empty() {
             self.forward(ctx, request, frame);

@@ -21,12 +21,12 @@ use crate::event::{ConnId, Listener};
 use crate::fault_rules::FaultAction;
 use crate::fault_rules::effects::{Effects, ItemErrors, ItemKey, ResponseFault, error_message};
 use crate::fault_rules::errors::Timing;
-use crate::network::item_refusals::refuse_items;
-use crate::network::rejected_items::{RejectedItem, Rejection};
-use crate::network::request::{Answer, Context};
 use crate::observation::FaultHit;
 use crate::output::Level;
 use crate::quota::throttle_millis;
+use crate::request::item_refusals::refuse_items;
+use crate::request::rejected_items::{RejectedItem, Rejection};
+use crate::request::{Answer, Context};
 use crate::selection::Subject;
 
 /// Fires the rules for a request. Returns `None` if there is no hit.

@@ -8,7 +8,7 @@ use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::messages::{DescribeShareGroupOffsetsRequest, OffsetFetchRequest, TopicName};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::network::rejected_items::{RejectedItem, Rejection, split, split_partitions};
+use crate::request::rejected_items::{RejectedItem, Rejection, split, split_partitions};
 
 /// Key types of FindCoordinator.
 const GROUP_KEY: i8 = 0;

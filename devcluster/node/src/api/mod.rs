@@ -5,6 +5,7 @@ mod access;
 mod body;
 mod dispatch;
 mod faults;
+pub(crate) mod gate;
 mod handlers;
 mod items;
 pub(crate) mod refused_clients;

@@ -26,9 +26,9 @@ use super::body::Body;
 use crate::broker::driver::BrokerDriver;
 use crate::controller::Decide;
 use crate::env::Env;
-use crate::network::rejected_items::RejectedItem;
-use crate::network::request::{Answer, Context};
 use crate::quorum::Quorum;
+use crate::request::rejected_items::RejectedItem;
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Function that removes the items of a request that must not be forwarded, and returns them.
@@ -67,7 +67,7 @@ macro_rules! route {
     ($api:ident, forward, $f:path) => { Some(Route::Forward(Some($f))) };
     ($api:ident, constant, $f:path) => { Some(Route::Node(|_, _, _, body| $f(&body.into_message()))) };
     ($api:ident, view, $f:path) => {
-        Some(Route::Node(|env, quorum, ctx, body| $f(&env.view(quorum), ctx, &request!($api, body))))
+        Some(Route::Node(|env, quorum, ctx, body| $f(&quorum.view(env), ctx, &request!($api, body))))
     };
     ($api:ident, node, $f:path) => {
         Some(Route::Node(|env, quorum, ctx, body| $f(env, quorum, ctx, &request!($api, body))))
@@ -99,7 +99,7 @@ macro_rules! route {
     };
     (@state $api:ident, $part:ident, $f:path) => {
         Some(Route::Broker(|driver, ctx, body| {
-            $f(&driver.env.view(driver.quorum), &mut driver.broker.$part, ctx, &request!($api, body))
+            $f(&driver.quorum.view(driver.env), &mut driver.broker.$part, ctx, &request!($api, body))
         }))
     };
     (@driver $api:ident, $part:ident, $f:path) => {

@@ -17,7 +17,7 @@ use crate::broker::Broker;
 use crate::broker::share::sessions::ShareMember;
 use crate::env::Env;
 use crate::event::{ConnId, Listener};
-use crate::network::request::Context;
+use crate::request::Context;
 use crate::selection::{RequestInfo, Source, Subject};
 
 /// Returns the API, sender and receiver of a request on a connection.

@@ -19,10 +19,11 @@ use kr_wire::primitives::DecodeError;
 use kr_wire::time::{Mono, Now};
 
 use super::replica::ReplicaDriver;
-use super::replica::partition::{Partition, PartitionKey};
+use super::replica::partition::Partition;
 use super::replica::waits::{CoordinatorKind, Owner, ShardAppend};
-use crate::network::conns::Token;
 use crate::output::Level;
+use crate::partition_key::PartitionKey;
+use crate::request::Token;
 
 /// Number of bytes read at once while a coordinator is loaded.
 const LOAD_BYTES: usize = 4 << 20;

@@ -17,10 +17,10 @@ use super::replica::waits::{CoordinatorKind, Owner};
 use super::share::ShareDriver;
 use super::txn::TxnDriver;
 use crate::env::Env;
-use crate::network::calls::response_of;
 use crate::network::conns::ClosedConn;
 use crate::network::links::{CallFailure, CallReply, CallTag};
 use crate::output::Level;
+use crate::peers::calls::response_of;
 use crate::quorum::Quorum;
 
 /// Broker with the parts of the node that it uses.

@@ -11,14 +11,12 @@ use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Mono;
 
 use crate::env::Env;
-use crate::network::conns::Token;
 use crate::network::links::{CallTag, Purpose};
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
 use crate::output::Level;
 use crate::quorum::Quorum;
 use crate::quorum::driver::QuorumDriver;
 use crate::quota::mutations::MutationQuota;
+use crate::request::{Answer, Context, Token, refusals};
 use crate::view::ClusterView;
 
 pub(crate) mod registration;
@@ -153,7 +151,7 @@ impl ControllerDriver<'_> {
         decide: Decide,
     ) -> Outcome<ResponseKind> {
         let mut call = self.controller_call(ctx.version);
-        let view = &self.env.view(self.quorum);
+        let view = &self.quorum.view(self.env);
         let (machine, quotas, now) = (&mut self.controller.machine, view.quotas, call.now.mono);
         let Some(quota) = MutationQuota::of(quotas, ctx, request) else {
             return decide(machine, request, call, (view, ctx));

@@ -14,11 +14,11 @@ use kr_wire::message::StrBytes;
 use kr_wire::metadata_records::Endpoint;
 use kr_wire::topic_ref::TopicRef;
 
-use super::endpoint::LocalEndpoint;
-use super::request::Context;
 use crate::config::NodeConfig;
 use crate::config::listeners::{ListenerConfig, Listeners};
 use crate::event::{BROKER_LISTENER, NODES_LISTENER};
+use crate::request::Context;
+use crate::request::endpoint::LocalEndpoint;
 use crate::view::ClusterView;
 
 /// Node with the address that a client should use.

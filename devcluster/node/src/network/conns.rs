@@ -13,20 +13,16 @@ use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
-use super::endpoint::LocalEndpoint;
 use super::login::Stage;
-use super::principal::Principal;
-use super::rejected_items::ResponseChanges;
-use super::request::{Context, Sender};
+use crate::access::principal::Principal;
 use crate::event::{ConnId, Listener};
 use crate::fault_rules::effects::ResponseFault;
 use crate::observation::{Counter, Observer};
 use crate::output::Output;
 use crate::quota::RequestQuota;
-
-/// Id of an unanswered request, unique within a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Token(pub(crate) u64);
+use crate::request::endpoint::LocalEndpoint;
+use crate::request::rejected_items::ResponseChanges;
+use crate::request::{Context, Sender, Token};
 
 /// Source of a request, which determines the recipient of the response.
 #[derive(Clone, Debug)]
@@ -70,12 +66,12 @@ pub(crate) struct Conn {
     first_position: u64,
     /// Index of the request whose response a fault rule replaces by closing the connection.
     closes_at: Option<u64>,
-    pub(super) counter: Counter,
+    pub(crate) counter: Counter,
 }
 
 impl Conn {
     /// Returns the index of the next request.
-    pub(super) fn next_position(&self) -> u64 {
+    pub(crate) fn next_position(&self) -> u64 {
         self.first_position + self.answers.len() as u64
     }
 
@@ -169,19 +165,19 @@ impl Conns {
     }
 
     /// Returns a connection together with the observer.
-    pub(super) fn with_observer(&mut self, conn: ConnId) -> Option<(&mut Conn, &mut Observer)> {
+    pub(crate) fn with_observer(&mut self, conn: ConnId) -> Option<(&mut Conn, &mut Observer)> {
         Some((self.conns.get_mut(&conn)?, &mut self.observer))
     }
 
     /// Returns the connection of an unanswered request, its index there and its API key.
-    pub(super) fn place_of(&self, token: Token) -> Option<(ConnId, u64, i16)> {
+    pub(crate) fn place_of(&self, token: Token) -> Option<(ConnId, u64, i16)> {
         let pending = self.pending.get(&token)?;
         let Origin::Conn { conn, position } = pending.origin else { return None };
         Some((conn, position, pending.api_key))
     }
 
     /// Returns the ids of all connections.
-    pub(super) fn ids(&self) -> Vec<ConnId> {
+    pub(crate) fn ids(&self) -> Vec<ConnId> {
         self.conns.keys().copied().collect()
     }
 

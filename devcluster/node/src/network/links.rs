@@ -15,10 +15,10 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::{ApiKey, ApiVersionsRequest};
 use kr_wire::time::{Mono, Now};
 
-use super::conns::Token;
-use super::login::node::NodeSecret;
+use crate::config::node_secret::NodeSecret;
 use crate::event::{LinkDownReason, LinkId};
 use crate::output::Output;
+use crate::request::Token;
 use crate::selection::NODE_SOFTWARE;
 
 /// Purpose of a connection. Requests that may wait for a long time have separate connections, so that they do not delay

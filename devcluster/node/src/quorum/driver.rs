@@ -13,9 +13,9 @@ use kr_wire::topic_ref::TopicRef;
 use super::voter_records::{version_and_voters, voters_record};
 use super::{Quorum, QuorumChange, raft_fetch, raft_messages};
 use crate::env::{Env, FlushPurpose};
-use crate::network::conns::Token;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::output::Level;
+use crate::request::Token;
 
 /// Maximum size of the committed records that are applied per turn. A few thousand records take some milliseconds.
 const APPLY_BYTES: usize = 128 << 10;

@@ -16,6 +16,8 @@ use kr_wire::time::Now;
 
 use self::snapshots::Snapshots;
 use self::store::QuorumStore;
+use crate::env::Env;
+use crate::view::ClusterView;
 
 pub(crate) mod driver;
 pub(crate) mod raft_fetch;
@@ -64,6 +66,13 @@ pub(crate) struct Quorum {
 }
 
 impl Quorum {
+    /// Returns the cluster as this node sees it.
+    pub(crate) fn view<'a>(&'a self, env: &'a Env) -> ClusterView<'a> {
+        let Env { config, settings, properties, authorizer, quotas, now, .. } = env;
+        let (image, controller, raft) = (self.image(), self.leader(), &self.raft);
+        ClusterView { image, controller, raft, config, settings, properties, authorizer, quotas, now: *now }
+    }
+
     pub(crate) fn new(
         raft: Raft,
         log: Log,

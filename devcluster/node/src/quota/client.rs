@@ -49,5 +49,5 @@ pub(crate) struct RequestQuota {
     /// Throttle time from the charges on arrival.
     pub(crate) throttle_time: Duration,
     /// Quota for the records in the response to ShareFetch.
-    pub(super) share_fetch: Option<Box<ClientQuota>>,
+    pub(crate) share_fetch: Option<Box<ClientQuota>>,
 }

@@ -7,14 +7,7 @@ use std::time::Duration;
 
 use kr_wire::time::Mono;
 
-/// Time over which usage is averaged (`quota.window.num` and `quota.window.size.seconds`).
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Window {
-    /// Number of samples.
-    pub(crate) samples: f64,
-    /// Length of one sample in seconds.
-    pub(crate) sample_seconds: f64,
-}
+use crate::config::window::Window;
 
 /// Rate of a meter, with the amounts that may be used at once.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -7,7 +7,6 @@ mod client;
 pub(crate) mod meter;
 pub(crate) mod mutations;
 mod mutes;
-mod requests;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,15 +14,16 @@ use std::time::Duration;
 
 use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_metadata::image::Image;
+use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;
 
 use self::client::MeterKey;
-use self::meter::{Meter, Rate, Window};
+use self::meter::{Meter, Rate};
 use crate::config::Settings;
-use crate::network::request::Context;
+use crate::config::window::Window;
+use crate::request::Context;
 pub(crate) use client::{ClientQuota, QuotaKind, RequestQuota};
 pub(crate) use mutes::Mutes;
-pub(crate) use requests::throttle_millis;
 
 /// Maximum number of meters. At the limit, the half that was idle for the longest time is dropped.
 const MAX_METERS: usize = 20_000;
@@ -31,7 +31,7 @@ const MAX_METERS: usize = 20_000;
 /// Client quotas of a node, with their meters.
 pub(crate) struct Quotas {
     is_enforced: bool,
-    window: Window,
+    pub(crate) window: Window,
     mutation_window: Window,
     /// Quotas of the metadata. Empty if they are not enforced.
     entities: BTreeMap<QuotaEntity, QuotaValues>,
@@ -112,5 +112,35 @@ impl Quotas {
     /// Returns the maximum size of a fetch, so that the client does not have to wait long for a large response.
     pub(crate) fn max_fetch_bytes(&self, quota: Option<&ClientQuota>, now: Mono) -> i32 {
         quota.map_or(i32::MAX, |quota| self.meter(quota, now, |meter| meter.portion().max(1.0) as i32))
+    }
+}
+
+/// Converts a throttle time for a response.
+pub(crate) fn throttle_millis(time: Duration) -> i32 {
+    i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
+}
+
+/// Returns `throttle_time_ms` of a response to a client.
+pub(crate) fn throttle_field(response: &mut ResponseKind) -> Option<&mut i32> {
+    macro_rules! field_of {
+        ($($api:ident)*) => {
+            match response {
+                $(ResponseKind::$api(response) => Some(&mut response.throttle_time_ms),)*
+                _ => None,
+            }
+        };
+    }
+    field_of! {
+        AddOffsetsToTxn AddPartitionsToTxn AddRaftVoter AlterClientQuotas AlterConfigs AlterPartitionReassignments
+        AlterReplicaLogDirs AlterShareGroupOffsets AlterUserScramCredentials ApiVersions ConsumerGroupDescribe
+        ConsumerGroupHeartbeat CreateAcls CreateDelegationToken CreatePartitions CreateTopics DeleteAcls DeleteGroups
+        DeleteRecords DeleteShareGroupOffsets DeleteTopics DescribeAcls DescribeClientQuotas DescribeCluster
+        DescribeConfigs DescribeDelegationToken DescribeGroups DescribeLogDirs DescribeProducers
+        DescribeShareGroupOffsets DescribeTopicPartitions DescribeTransactions DescribeUserScramCredentials
+        ElectLeaders EndTxn ExpireDelegationToken FindCoordinator Heartbeat IncrementalAlterConfigs InitProducerId
+        JoinGroup LeaveGroup ListConfigResources ListGroups ListOffsets ListPartitionReassignments ListTransactions
+        Metadata OffsetCommit OffsetDelete OffsetFetch OffsetForLeaderEpoch RemoveRaftVoter RenewDelegationToken
+        ShareAcknowledge ShareFetch ShareGroupDescribe ShareGroupHeartbeat StreamsGroupDescribe StreamsGroupHeartbeat
+        SyncGroup TxnOffsetCommit UnregisterBroker UnregisterController UpdateFeatures
     }
 }

@@ -10,9 +10,8 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Mono;
 
-use super::requests::{throttle_field, throttle_millis};
-use super::{ClientQuota, QuotaKind, Quotas};
-use crate::network::request::Context;
+use super::{ClientQuota, QuotaKind, Quotas, throttle_field, throttle_millis};
+use crate::request::Context;
 
 /// Mutation quota of one request.
 pub(crate) struct MutationQuota {

@@ -3,12 +3,10 @@
 //! The driver stops reading from a muted connection. Requests that it had already read wait here.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Duration;
 
 use bytes::Bytes;
 use kr_wire::time::Mono;
 
-use crate::env::Env;
 use crate::event::ConnId;
 use crate::output::Output;
 
@@ -43,32 +41,27 @@ impl Mutes {
         self.deadlines.remove(&(mute.until, conn));
         mute.frames
     }
-}
 
-impl Env {
-    /// Mutes a connection for at least this time.
-    pub(crate) fn mute(&mut self, conn: ConnId, time: Duration) {
-        if time.is_zero() {
-            return;
-        }
-        let mute = self.mutes.conns.entry(conn).or_insert_with(|| {
-            self.out.push_back(Output::Mute { conn, is_muted: true });
+    /// Mutes a connection at least until this time.
+    pub(crate) fn mute(&mut self, conn: ConnId, until: Mono, out: &mut VecDeque<Output>) {
+        let mute = self.conns.entry(conn).or_insert_with(|| {
+            out.push_back(Output::Mute { conn, is_muted: true });
             Mute::default()
         });
-        self.mutes.deadlines.remove(&(mute.until, conn));
-        mute.until = mute.until.max(self.now.mono + time);
-        self.mutes.deadlines.insert((mute.until, conn));
+        self.deadlines.remove(&(mute.until, conn));
+        mute.until = mute.until.max(until);
+        self.deadlines.insert((mute.until, conn));
     }
 
     /// Returns the next frame whose wait is over. Unmutes the connections that have none left.
-    pub(crate) fn next_unmuted(&mut self) -> Option<(ConnId, Bytes)> {
+    pub(crate) fn next_unmuted(&mut self, now: Mono, out: &mut VecDeque<Output>) -> Option<(ConnId, Bytes)> {
         loop {
-            let (_, conn) = *self.mutes.deadlines.first().filter(|(until, _)| *until <= self.now.mono)?;
-            if let Some(frame) = self.mutes.conns.get_mut(&conn)?.frames.pop_front() {
+            let (_, conn) = *self.deadlines.first().filter(|(until, _)| *until <= now)?;
+            if let Some(frame) = self.conns.get_mut(&conn)?.frames.pop_front() {
                 return Some((conn, frame));
             }
-            self.mutes.remove(conn);
-            self.out.push_back(Output::Mute { conn, is_muted: false });
+            self.remove(conn);
+            out.push_back(Output::Mute { conn, is_muted: false });
         }
     }
 }

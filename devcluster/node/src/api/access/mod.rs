@@ -19,10 +19,9 @@ use crate::access::{Access, ResponseFilter};
 use crate::broker::share::state_parts;
 use crate::broker::txn::responses::init_refused;
 use crate::event::Listener;
-use crate::network::item_refusals::refuse_items;
-use crate::network::refusals;
-use crate::network::rejected_items::{RejectedItem, ResponseChanges};
-use crate::network::request::{Answer, Context};
+use crate::request::item_refusals::refuse_items;
+use crate::request::rejected_items::{RejectedItem, ResponseChanges};
+use crate::request::{Answer, Context, refusals};
 use crate::view::ClusterView;
 
 /// First version of FindCoordinator with several keys.

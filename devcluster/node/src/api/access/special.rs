@@ -14,7 +14,7 @@ use super::{Denial, FIRST_WITH_GROUPS, FIRST_WITH_KEYS, Review, Rule, filters};
 use crate::api::items::{Item, coordinator_key};
 use crate::broker::txn::responses::FIRST_BATCHED;
 use crate::event::Listener;
-use crate::network::item_refusals::refuse_items;
+use crate::request::item_refusals::refuse_items;
 
 type Decision = Result<(), Denial>;
 

@@ -13,7 +13,7 @@ use kr_wire::message::RequestKind;
 use kr_wire::messages::incremental_alter_configs_request::AlterableConfig;
 
 use crate::network::login::rules::check_change;
-use crate::network::rejected_items::{RejectedItem, Rejection, split};
+use crate::request::rejected_items::{RejectedItem, Rejection, split};
 use crate::view::ClusterView;
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
@@ -93,7 +93,7 @@ mod tests {
     use kr_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 
     use super::*;
-    use crate::network::rejected_items::with_rejected;
+    use crate::request::rejected_items::with_rejected;
 
     const NODE: NodeId = NodeId(2);
     const DELETE: i8 = 1;

@@ -18,7 +18,7 @@ use kr_wire::topic_ref::TopicRef;
 
 use crate::broker::driver::BrokerDriver;
 use crate::log_dirs::LogDirs;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// Handles AlterReplicaLogDirs.
 pub(crate) fn handle(

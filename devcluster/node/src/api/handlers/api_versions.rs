@@ -18,8 +18,8 @@ use crate::api::table;
 use crate::config::NodeConfig;
 use crate::env::Env;
 use crate::event::Listener;
-use crate::network::request::{Answer, Context};
 use crate::quorum::Quorum;
+use crate::request::{Answer, Context};
 
 /// First version with the name of the client software and with features.
 const FIRST_WITH_FEATURES: i16 = 3;

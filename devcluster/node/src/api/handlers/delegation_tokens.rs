@@ -26,8 +26,8 @@ use kr_wire::messages::{
 use kr_wire::metadata_records::{DelegationTokenRecord, MetadataRecord, RemoveDelegationTokenRecord};
 use ring::digest::{SHA256, digest};
 
-use crate::network::principal::Principal;
-use crate::network::request::{Answer, Context};
+use crate::access::principal::Principal;
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Timestamp in a response with an error.

@@ -20,8 +20,8 @@ use kr_wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 use crate::broker::replica::Replicas;
 use crate::broker::replica::delete_waits::{DeleteRecordsWait, PendingDeletion, complete_delete_records};
 use crate::broker::replica::lookup::AllowedReplicas;
-use crate::broker::replica::partition::PartitionKey;
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DeleteRecords.

@@ -12,7 +12,7 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_acls_response::{AclDescription, DescribeAclsResource};
 use kr_wire::messages::{DescribeAclsRequest, DescribeAclsResponse};
 
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeAcls.

@@ -12,7 +12,7 @@ use kr_wire::messages::describe_client_quotas_request::ComponentData;
 use kr_wire::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
 use kr_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Types of entities that can have quotas.

@@ -16,7 +16,7 @@ use kr_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterRespons
 
 use crate::event::{CONTROLLER_LISTENER, Listener};
 use crate::network::advertised::{self, Advertised};
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Values of Kafka's `EndpointType`.

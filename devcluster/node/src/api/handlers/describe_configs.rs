@@ -16,7 +16,7 @@ use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult
 use kr_wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 use crate::event::Listener;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeConfigs.

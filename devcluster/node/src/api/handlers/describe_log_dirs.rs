@@ -20,7 +20,7 @@ use kr_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, TopicNa
 use crate::broker::driver::BrokerDriver;
 use crate::broker::replica::Replicas;
 use crate::log_dirs::LogDir;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// First version with the space of the file system.
 const FIRST_WITH_SPACE: i16 = 4;

@@ -12,7 +12,7 @@ use kr_wire::messages::{DescribeProducersRequest, DescribeProducersResponse};
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Leader epoch if the client does not send one.

@@ -16,8 +16,8 @@ use kr_wire::messages::describe_quorum_response::{
 use kr_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, TopicName};
 
 use crate::env::Env;
-use crate::network::request::{Answer, Context};
 use crate::quorum::Quorum;
+use crate::request::{Answer, Context};
 
 /// First version with directory ids, listeners and error messages.
 const FIRST_WITH_NODES: i16 = 2;

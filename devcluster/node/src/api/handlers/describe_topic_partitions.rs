@@ -21,7 +21,7 @@ use kr_wire::messages::{
 };
 
 use super::metadata::{broker_ids, offline_replicas, reachable_leader, topic_name_of};
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeTopicPartitions.

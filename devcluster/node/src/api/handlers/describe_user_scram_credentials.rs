@@ -16,7 +16,7 @@ use kr_wire::messages::describe_user_scram_credentials_response::{
 };
 use kr_wire::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// SCRAM-SHA-256 and SCRAM-SHA-512.

@@ -16,11 +16,11 @@ use kr_wire::header::RequestHeader;
 use kr_wire::message::{self, RequestKind};
 use kr_wire::messages::EnvelopeRequest;
 
+use crate::access::principal::Principal;
 use crate::api::table;
 use crate::event::Listener;
 use crate::network::conns::{Conns, Origin};
-use crate::network::principal::Principal;
-use crate::network::request::{Context, Sender};
+use crate::request::{Context, Sender};
 
 /// Checks an Envelope, and returns the request in it.
 pub(crate) fn open(

@@ -17,8 +17,8 @@ use crate::broker::replica::Replicas;
 use crate::broker::replica::fetch::{complete_fetch, follower_progress};
 use crate::broker::replica::fetch_waits::{FetchWait, Target};
 use crate::fault_rules::errors::Timing;
-use crate::network::request::{Answer, Context};
 use crate::quota::{QuotaKind, throttle_millis};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles Fetch on the broker listener.

@@ -16,7 +16,7 @@ use kr_wire::share_records::SharePartitionKey;
 
 use crate::broker::auto_create::AutoCreate;
 use crate::network::advertised::{self, Advertised};
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// First version with several coordinators per request.

@@ -21,8 +21,7 @@ use kr_wire::messages::{
 use crate::broker::group::GroupDriver;
 use crate::broker::group::offset_topics::{FIRST_BY_ID, known_commits, known_deletes, known_fetches};
 use crate::broker::group::responses::GroupApi;
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, refusals};
 
 /// Error message while the cluster has the consumer protocol disabled.
 const DISABLED: &str = "the consumer rebalance protocol is disabled: run kr feature upgrade group.version=1, or set \

@@ -14,7 +14,7 @@ use kr_wire::messages::InitProducerIdRequest;
 
 use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::init_refused;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// Handles InitProducerId.
 pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: InitProducerIdRequest) -> Answer {

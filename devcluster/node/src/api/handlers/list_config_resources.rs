@@ -13,7 +13,7 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::list_config_resources_response::ConfigResource;
 use kr_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse};
 
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// First version with the requested types.

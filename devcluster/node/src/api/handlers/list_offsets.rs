@@ -20,7 +20,7 @@ use kr_wire::messages::{ListOffsetsRequest, ListOffsetsResponse};
 use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
 use crate::broker::replica::partition::Partition;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// First version whose response contains the leader epoch of the offset.

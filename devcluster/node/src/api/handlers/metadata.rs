@@ -24,7 +24,7 @@ use kr_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, TopicName};
 use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
 use crate::network::advertised;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// First version in which null means all topics, and an empty list means none.

@@ -9,8 +9,8 @@ use kr_kafka::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchRequest;
 
-use crate::network::request::{Answer, Context};
 use crate::quorum::raft_fetch;
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Converts a Fetch on the controller listener for the raft state machine, or rejects it.

@@ -15,7 +15,7 @@ use kr_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochRespons
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles OffsetForLeaderEpoch.

@@ -18,18 +18,18 @@ use kr_wire::produce::ProduceRequest;
 use crate::access::Access;
 use crate::broker::driver::BrokerDriver;
 use crate::broker::replica::Replicas;
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::replica::produce::{FIRST_IMPLICIT, allows_transaction, append};
 use crate::broker::replica::verified::RefusedPartitions;
 use crate::broker::txn::writes::{TxnClient, TxnWrite, Work};
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Context};
 
 /// First version with the error TRANSACTION_ABORTABLE (KIP-890).
 const FIRST_WITH_ABORTABLE: i16 = 11;
 
 /// Handles Produce. A write in a transaction waits until the coordinator has confirmed its partitions.
 pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: ProduceRequest) -> Answer {
-    let (view, replicas) = (&driver.env.view(driver.quorum), &mut driver.broker.replicas);
+    let (view, replicas) = (&driver.quorum.view(driver.env), &mut driver.broker.replicas);
     let Some(transactional_id) = request.transactional_id.as_ref().map(ToString::to_string) else {
         return append(view, replicas, ctx, &request, &RefusedPartitions::new());
     };

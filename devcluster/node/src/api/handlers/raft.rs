@@ -2,9 +2,8 @@
 
 use kr_wire::message::RequestKind;
 
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
 use crate::quorum::raft_messages;
+use crate::request::{Answer, Context, refusals};
 
 /// Converts a request for the raft state machine, or rejects it.
 pub(crate) fn handle(ctx: &Context, request: &RequestKind) -> Result<kr_raft::Request, Answer> {

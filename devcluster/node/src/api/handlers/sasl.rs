@@ -1,4 +1,4 @@
-//! SaslHandshake and SaslAuthenticate: log a client in. `network::login` handles them until then.
+//! SaslHandshake and SaslAuthenticate: log a client in. `api::gate` handles them until then.
 //!
 //! versions: 0-1 (SaslHandshake), 0-2 (SaslAuthenticate)
 //! behaviours: PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512 for users and delegation tokens, OAUTHBEARER; messages without
@@ -10,8 +10,7 @@
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 
-use crate::network::refusals;
-use crate::network::request::Answer;
+use crate::request::{Answer, refusals};
 
 /// Rejects an authentication request on a connection that needs no login.
 pub(crate) fn reject(request: &RequestKind) -> Answer {

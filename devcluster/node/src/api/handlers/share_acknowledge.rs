@@ -12,12 +12,12 @@ use kr_wire::message::ResponseKind;
 use kr_wire::messages::{ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
 use super::share_fetch::{acknowledgements, member};
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareRequest, Stage};
 use crate::broker::share::sessions::ENDS;
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Context};
 
 /// Handles ShareAcknowledge.
 pub(crate) fn handle(
@@ -30,7 +30,7 @@ pub(crate) fn handle(
         Answer::now(ResponseKind::ShareAcknowledge(response))
     };
     let member = match member(
-        &driver.env.view(driver.quorum),
+        &driver.quorum.view(driver.env),
         request.group_id.as_ref(),
         request.member_id.as_ref(),
     ) {

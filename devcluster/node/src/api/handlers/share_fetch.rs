@@ -21,14 +21,14 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::{GroupId, ShareFetchRequest, ShareFetchResponse};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
 use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember};
 use crate::fault_rules::errors::Timing;
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
 use crate::quota::QuotaKind;
+use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Maximum length of a member id, which is a UUID.
@@ -54,7 +54,7 @@ pub(super) use acknowledgements;
 
 /// Handles ShareFetch.
 pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: ShareFetchRequest) -> Answer {
-    let view = &driver.env.view(driver.quorum);
+    let view = &driver.quorum.view(driver.env);
     let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
         Ok(member) => member,
         Err(code) => return refused(code),

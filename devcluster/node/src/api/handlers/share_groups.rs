@@ -17,8 +17,7 @@ use kr_wire::messages::{
 
 use crate::broker::group::GroupDriver;
 use crate::broker::group::responses::GroupApi;
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, refusals};
 
 /// Error message while the cluster has share groups disabled.
 const DISABLED: &str =

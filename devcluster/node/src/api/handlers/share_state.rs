@@ -11,7 +11,7 @@ use kr_wire::message::RequestKind;
 
 use crate::broker::share::ShareDriver;
 use crate::broker::share::state_parts::split;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// Handles the requests to a share coordinator.
 pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: impl Into<RequestKind>) -> Answer {

@@ -14,8 +14,7 @@ use kr_wire::messages::{StreamsGroupDescribeRequest, StreamsGroupHeartbeatReques
 
 use crate::broker::group::GroupDriver;
 use crate::broker::group::responses::GroupApi;
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, refusals};
 
 /// Error message while the cluster has the streams protocol disabled.
 const DISABLED: &str = "the streams rebalance protocol is disabled: run kr feature upgrade streams.version=1, or set \

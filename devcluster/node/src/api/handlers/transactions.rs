@@ -25,7 +25,7 @@ use kr_wire::messages::{
 
 use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::{FIRST_BATCHED, TxnApi};
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// First version of EndTxn in which clients get a new epoch for each transaction (KIP-890).
 const FIRST_WITH_EPOCH_BUMP: i16 = 5;

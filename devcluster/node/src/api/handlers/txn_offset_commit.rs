@@ -18,7 +18,7 @@ use crate::broker::group::offset_topics::known_commits;
 use crate::broker::group::responses::KnownCommit;
 use crate::broker::txn::TxnDriver;
 use crate::broker::txn::writes::{TxnClient, TxnWrite, Work};
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// First version with the error TRANSACTION_ABORTABLE.
 const FIRST_WITH_ABORTABLE: i16 = 4;

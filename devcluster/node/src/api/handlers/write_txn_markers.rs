@@ -10,7 +10,7 @@
 use kr_wire::messages::WriteTxnMarkersRequest;
 
 use crate::broker::txn::TxnDriver;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context};
 
 /// Handles WriteTxnMarkers.
 pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: WriteTxnMarkersRequest) -> Answer {

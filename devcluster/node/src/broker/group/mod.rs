@@ -18,14 +18,14 @@ use self::cluster_metadata::GroupSetup;
 use self::responses::GroupWaits;
 use super::auto_create::AutoCreate;
 use super::coordinators::{CoordinatorDriver, Coordinators, Leadership, Shard, call_own_methods};
-use super::replica::partition::PartitionKey;
 use super::replica::waits::CoordinatorKind;
 use super::replica::{ReplicaDriver, Replicas};
 use super::share::{ShareDriver, Shares};
 use crate::config::Settings;
 use crate::env::Env;
-use crate::network::conns::Token;
+use crate::partition_key::PartitionKey;
 use crate::quorum::Quorum;
+use crate::request::Token;
 use crate::view::ClusterView;
 
 pub(crate) mod cluster_metadata;
@@ -112,7 +112,7 @@ impl CoordinatorDriver for GroupDriver<'_> {
 
 impl GroupDriver<'_> {
     pub(crate) fn view(&self) -> ClusterView<'_> {
-        self.env.view(self.quorum)
+        self.quorum.view(self.env)
     }
 
     fn share_driver(&mut self) -> ShareDriver<'_> {

@@ -12,8 +12,7 @@ use super::offset_topics::add_topic_ids;
 use super::responses::{GroupApi, GroupWait};
 use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
-use crate::network::conns::Token;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, Token};
 
 /// Maximum number of failed topics in the status of a member.
 const MAX_FAILURES: usize = 3;

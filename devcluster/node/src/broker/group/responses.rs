@@ -18,8 +18,7 @@ use kr_wire::messages::{
     TxnOffsetCommitResponse,
 };
 
-use crate::network::conns::Token;
-use crate::network::request::{Answer, Sender};
+use crate::request::{Answer, Sender, Token};
 
 /// Request that waits for responses of several coordinators.
 #[derive(Debug)]

@@ -11,11 +11,12 @@ use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 
 use super::ReplicaDriver;
 use super::log_config::PartitionSettings;
-use super::partition::{Assignment, Partition, PartitionKey, Turn};
+use super::partition::{Assignment, Partition, Turn};
 use super::preload::OpenedLog;
 use crate::log_dirs::LogLocation;
 use crate::network::advertised::node_endpoint;
 use crate::output::Level;
+use crate::partition_key::PartitionKey;
 
 /// Maximum number of logs opened per turn.
 const OPENED_PER_TURN: usize = 64;

@@ -8,11 +8,11 @@
 use kr_log::{CleanerLimits, Cleaning, CleaningStep, Dirt, Log, LogError, layout};
 use rand_chacha::rand_core::Rng;
 
-use super::partition::PartitionKey;
 use super::{ReplicaDriver, RunningCleaning};
 use crate::env::FlushPurpose;
 use crate::event::CleaningToken;
 use crate::output::{Level, Output};
+use crate::partition_key::PartitionKey;
 
 impl ReplicaDriver<'_> {
     /// Starts to clean the logs with the highest dirty ratios, up to the number of cleaner threads, if a check is due.
@@ -72,7 +72,7 @@ impl ReplicaDriver<'_> {
     fn dirtiest(&mut self) -> Option<(PartitionKey, Dirt)> {
         let mut dirtiest: Option<(PartitionKey, Dirt)> = None;
         let mut unreadable = Vec::new();
-        let scope = self.env.view(self.quorum).configs();
+        let scope = self.quorum.view(self.env).configs();
         let replicas = &*self.replicas;
         for partition in replicas.written().filter(|partition| replicas.cleaner.may_clean(partition)) {
             let dirt = match partition.log.dirt(partition.last_stable_offset(), self.env.now) {

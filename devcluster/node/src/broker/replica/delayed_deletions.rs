@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::ReplicaDriver;
-use super::partition::PartitionKey;
+use crate::partition_key::PartitionKey;
 
 impl ReplicaDriver<'_> {
     /// Schedules the deletion of a replica's directory. Its topic config may no longer exist, so the broker's default

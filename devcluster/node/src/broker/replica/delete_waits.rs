@@ -9,10 +9,9 @@ use kr_wire::message::ResponseKind;
 use kr_wire::messages::DeleteRecordsResponse;
 use kr_wire::time::Mono;
 
-use super::partition::PartitionKey;
 use super::{ReplicaDriver, Replicas};
-use crate::network::conns::Token;
-use crate::network::request::Answer;
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Token};
 
 /// Requests that wait for the low watermark of partitions (Kafka: `DelayedDeleteRecords`).
 #[derive(Debug, Default)]

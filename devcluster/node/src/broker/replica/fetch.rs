@@ -16,9 +16,8 @@ use super::lookup::check_epoch;
 use super::nearest::nearest_follower;
 use super::partition::Partition;
 use crate::network::advertised::leader_hint;
-use crate::network::conns::Token;
-use crate::network::request::Answer;
 use crate::quota::throttle_millis;
+use crate::request::{Answer, Token};
 use crate::view::ClusterView;
 
 /// First version in which a consumer may read from a follower (KIP-392).

@@ -14,10 +14,11 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::ReplicaDriver;
 use super::fetch::complete_fetch;
-use super::partition::{Partition, PartitionKey};
-use crate::network::conns::Token;
-use crate::network::endpoint::LocalEndpoint;
+use super::partition::Partition;
+use crate::partition_key::PartitionKey;
 use crate::quota::ClientQuota;
+use crate::request::Token;
+use crate::request::endpoint::LocalEndpoint;
 
 /// Fetch request that may have to wait for records.
 #[derive(Debug)]
@@ -194,7 +195,7 @@ impl ReplicaDriver<'_> {
         if !self.env.conns.is_waiting(token) {
             return;
         }
-        let view = self.env.view(self.quorum);
+        let view = self.quorum.view(self.env);
         let answer = complete_fetch(&view, self.replicas, token, wait, give_up);
         self.env.answer(token, answer);
     }

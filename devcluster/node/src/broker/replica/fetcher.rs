@@ -19,10 +19,11 @@ use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
 use super::ReplicaDriver;
-use super::partition::{Partition, PartitionKey};
+use super::partition::Partition;
 use super::sessions::FetchPosition;
 use crate::network::advertised::node_endpoint;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
+use crate::partition_key::PartitionKey;
 
 /// Fetchers of a broker, one per leader.
 #[derive(Debug, Default)]
@@ -248,7 +249,7 @@ impl ReplicaDriver<'_> {
 
     /// Continues the partitions of a leader that the replication throttle no longer delays.
     fn check_throttled(&mut self, leader: NodeId) {
-        let (view, replicas) = (&self.env.view(self.quorum), &mut *self.replicas);
+        let (view, replicas) = (&self.quorum.view(self.env), &mut *self.replicas);
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
         if fetcher.throttle_check_at.take_if(|at| *at <= view.now.mono).is_none() {
             return;
@@ -263,7 +264,7 @@ impl ReplicaDriver<'_> {
 
     /// Records the bytes that a leader has sent for a partition, and pauses it if they exceed the replication throttle.
     fn charge_throttle(&mut self, leader: NodeId, key: PartitionKey, bytes: usize) {
-        let (view, replicas) = (&self.env.view(self.quorum), &mut *self.replicas);
+        let (view, replicas) = (&self.quorum.view(self.env), &mut *self.replicas);
         let (throttle, follower) = (&mut replicas.follower_throttle, view.config.node_id);
         if throttle.has_rate()
             && let Some(partition) = replicas.partitions.get(&key)
@@ -358,7 +359,7 @@ impl ReplicaDriver<'_> {
     }
 
     fn copy(&mut self, leader: NodeId, response: FetchResponse) {
-        self.replicas.follower_throttle.refresh(&self.env.view(self.quorum));
+        self.replicas.follower_throttle.refresh(&self.quorum.view(self.env));
         for topic in response.topics {
             let TopicRef::Id(id) = topic.topic else { continue };
             for answer in topic.partitions {

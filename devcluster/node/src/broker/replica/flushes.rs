@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use kr_log::{FlushMark, LogError};
 
-use super::partition::PartitionKey;
 use super::{ReplicaDriver, Replicas};
 use crate::env::FlushPurpose;
+use crate::partition_key::PartitionKey;
 
 /// Default interval between two checks for logs to flush. Apache Kafka does not check by default, so `flush.ms` alone
 /// has no effect there.

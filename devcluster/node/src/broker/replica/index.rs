@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use super::partition::{Partition, PartitionKey};
+use super::partition::Partition;
+use crate::partition_key::PartitionKey;
 
 /// Partitions by property.
 #[derive(Debug, Default)]

@@ -13,9 +13,10 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::AlterPartitionRequest;
 use kr_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 
-use super::partition::{PartitionKey, Role};
+use super::partition::Role;
 use super::{ReplicaDriver, Replicas};
 use crate::network::links::CallTag;
+use crate::partition_key::PartitionKey;
 use crate::view::ClusterView;
 
 /// Delay before a failed request is sent again.
@@ -47,12 +48,12 @@ impl Replicas {
 impl ReplicaDriver<'_> {
     /// Calls [`Replicas::advance_high_watermark`] with the current metadata.
     pub(crate) fn advance_high_watermark(&mut self, key: PartitionKey) {
-        self.replicas.advance_high_watermark(&self.env.view(self.quorum), key);
+        self.replicas.advance_high_watermark(&self.quorum.view(self.env), key);
     }
 
     /// Calls [`Replicas::try_expand_isr`] with the current metadata.
     pub(crate) fn try_expand_isr(&mut self, key: PartitionKey, id: NodeId) {
-        self.replicas.try_expand_isr(&self.env.view(self.quorum), key, id);
+        self.replicas.try_expand_isr(&self.quorum.view(self.env), key, id);
     }
 
     pub(super) fn shrink_isrs(&mut self) {

@@ -9,7 +9,8 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::Replicas;
 use super::fetch_waits::Target;
-use super::partition::{Partition, PartitionKey};
+use super::partition::Partition;
+use crate::partition_key::PartitionKey;
 
 /// Replicas that may answer a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

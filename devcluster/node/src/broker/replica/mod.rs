@@ -18,7 +18,7 @@ use self::fetch_waits::FetchWaits;
 use self::fetcher::Fetchers;
 use self::index::PartitionIndex;
 use self::log_config::LastSettings;
-use self::partition::{Partition, PartitionKey};
+use self::partition::Partition;
 use self::placements::Placements;
 use self::preload::Preload;
 use self::sessions::FetchSessions;
@@ -27,6 +27,7 @@ use self::waits::{AppendWaits, Owner};
 use crate::config::Settings;
 use crate::env::Env;
 use crate::event::CleaningToken;
+use crate::partition_key::PartitionKey;
 use crate::quorum::Quorum;
 use crate::view::ClusterView;
 
@@ -75,7 +76,7 @@ pub(crate) struct Replicas {
     /// Boxed, because a search is several times as fast in a small tree.
     partitions: BTreeMap<PartitionKey, Box<Partition>>,
     pub(crate) appends: AppendWaits,
-    pub(crate) produces: BTreeMap<crate::network::conns::Token, waits::ProduceWait>,
+    pub(crate) produces: BTreeMap<crate::request::Token, waits::ProduceWait>,
     pub(crate) deletions: DeleteRecordsWaits,
     pub(crate) fetches: FetchWaits,
     pub(crate) fetch_sessions: FetchSessions,
@@ -117,7 +118,7 @@ pub(crate) struct ReplicaDriver<'a> {
 
 impl ReplicaDriver<'_> {
     fn view(&self) -> ClusterView<'_> {
-        self.env.view(self.quorum)
+        self.quorum.view(self.env)
     }
 }
 

@@ -10,8 +10,8 @@ use kr_log::layout::{self, DirState};
 use kr_log::{AppendError, Log, LogError, OpenLog, ReadError};
 use kr_wire::ids::Offset;
 
-use super::partition::PartitionKey;
 use super::{LogCopy, ReplicaDriver};
+use crate::partition_key::PartitionKey;
 
 /// Maximum number of bytes that are copied from a log at once.
 const SLICE: usize = 1 << 20;

@@ -7,7 +7,8 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::time::Now;
 
 use super::Replicas;
-use super::partition::{NotWritable, PartitionKey};
+use super::partition::NotWritable;
+use crate::partition_key::PartitionKey;
 
 impl Replicas {
     /// Appends a batch to a partition that this broker leads in `epoch`. Returns the end offset of the batch.

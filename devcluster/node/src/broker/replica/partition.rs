@@ -8,18 +8,12 @@ use std::time::Duration;
 
 use kr_log::Log;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
+use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use kr_wire::time::{Mono, Now};
 
 use super::followers::Followers;
 use super::verified::{FirstWrite, VerifiedProducers};
-
-/// Topic id and index of a partition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct PartitionKey {
-    pub(crate) topic: TopicId,
-    pub(crate) partition: PartitionId,
-}
+use crate::partition_key::PartitionKey;
 
 /// State of a partition as decided by the controller. It is shared with the metadata image.
 pub(crate) type Assignment = Arc<kr_metadata::Partition>;

@@ -12,7 +12,7 @@ use kr_wire::messages::AssignReplicasToDirsRequest;
 use kr_wire::messages::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 use kr_wire::time::Mono;
 
-use super::partition::PartitionKey;
+use crate::partition_key::PartitionKey;
 
 /// Delay before a failed request is sent again.
 const RETRY: Duration = Duration::from_millis(50);

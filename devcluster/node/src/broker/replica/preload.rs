@@ -11,8 +11,8 @@ use kr_metadata::{Delta, Image, PartitionDelta};
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::time::Mono;
 
-use super::partition::PartitionKey;
 use crate::log_dirs::LogDirs;
+use crate::partition_key::PartitionKey;
 
 /// Log, with the high watermark from its checkpoint.
 pub(crate) type OpenedLog = (Log, Offset);

@@ -20,17 +20,17 @@ use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
 use super::Replicas;
-use super::partition::{NotWritable, PartitionKey};
+use super::partition::NotWritable;
 use super::verified::{FirstWrite, RefusedPartitions};
 use super::waits::{Owner, ProduceWait};
 use crate::access::Access;
 use crate::fault_rules::effects::error_message;
 use crate::fault_rules::errors::Timing;
 use crate::network::advertised::leader_hint;
-use crate::network::conns::Token;
-use crate::network::endpoint::LocalEndpoint;
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
 use crate::quota::throttle_millis;
+use crate::request::endpoint::LocalEndpoint;
+use crate::request::{Answer, Context, Token};
 use crate::view::ClusterView;
 
 /// First version that allows zstd compression (KIP-110).

@@ -8,10 +8,11 @@ use kr_wire::ids::{BrokerEpoch, DirectoryId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 
 use super::ReplicaDriver;
-use super::partition::{Partition, PartitionKey};
+use super::partition::Partition;
 use crate::log_dirs::LogLocation;
 use crate::network::links::CallTag;
 use crate::output::Level;
+use crate::partition_key::PartitionKey;
 
 impl ReplicaDriver<'_> {
     /// Returns the location of a partition's log, or selects a directory for a new one. Returns `None` if the log is in

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 
-use super::partition::PartitionKey;
+use crate::partition_key::PartitionKey;
 
 /// Errors from the transaction coordinator, by partition.
 pub(crate) type RefusedPartitions = BTreeMap<PartitionKey, ErrorCode>;

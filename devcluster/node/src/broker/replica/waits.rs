@@ -9,9 +9,10 @@ use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, ProducerId};
 use kr_wire::produce::ProduceResponse;
 use kr_wire::time::Mono;
 
-use super::partition::{Partition, PartitionKey};
-use crate::network::conns::Token;
-use crate::network::endpoint::LocalEndpoint;
+use super::partition::Partition;
+use crate::partition_key::PartitionKey;
+use crate::request::Token;
+use crate::request::endpoint::LocalEndpoint;
 
 /// Component or request that waits for an append to be replicated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

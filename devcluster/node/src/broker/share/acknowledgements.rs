@@ -9,8 +9,8 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::sessions::ShareMember;
 use super::{ShareDriver, ShareKey};
-use crate::broker::replica::partition::PartitionKey;
-use crate::network::conns::Token;
+use crate::partition_key::PartitionKey;
+use crate::request::Token;
 
 /// Acknowledgements for one partition; `None` if a type is unknown.
 pub(crate) type Asked = (PartitionKey, Option<Vec<Acknowledgement>>);

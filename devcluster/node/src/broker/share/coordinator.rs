@@ -18,10 +18,9 @@ use super::ShareDriver;
 use super::state_parts::{ShareStateApi, ShareStateWait, join};
 use crate::broker::coordinators::{CoordinatorDriver, Coordinators, Leadership, Shard, call_own_methods};
 use crate::broker::replica::ReplicaDriver;
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::replica::waits::CoordinatorKind;
-use crate::network::conns::Token;
-use crate::network::request::Answer;
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Token};
 
 impl Shard for ShareStateShard {
     const KIND: CoordinatorKind = CoordinatorKind::ShareStates;

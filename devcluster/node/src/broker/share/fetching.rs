@@ -10,7 +10,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::requests::ShareFetchWait;
 use super::sessions::ShareMember;
 use super::{ShareDriver, ShareKey};
-use crate::broker::replica::partition::PartitionKey;
+use crate::partition_key::PartitionKey;
 
 /// Maximum number of reads for one partition in which the group must not see any record.
 const MAX_SKIPPED_READS: usize = 100;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::broker::replica::partition::PartitionKey;
+use crate::partition_key::PartitionKey;
 
 /// A partition as one share group consumes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -74,7 +74,7 @@ pub(crate) struct ShareDriver<'a> {
 
 impl ShareDriver<'_> {
     fn view(&self) -> ClusterView<'_> {
-        self.env.view(self.quorum)
+        self.quorum.view(self.env)
     }
 }
 

@@ -24,8 +24,8 @@ use kr_wire::share_records::SharePartitionKey;
 
 use super::ShareDriver;
 use super::state_queries::ShareStateResults;
-use crate::network::conns::Token;
 use crate::network::links::{CallTag, Purpose};
+use crate::request::Token;
 
 /// Value of an unknown start offset or lag.
 const UNKNOWN: i64 = -1;

@@ -18,8 +18,9 @@ use kr_wire::time::Mono;
 use super::config::OffsetReset;
 use super::sessions::ShareMember;
 use super::{ShareDriver, ShareKey};
-use crate::broker::replica::partition::{Partition, PartitionKey};
+use crate::broker::replica::partition::Partition;
 use crate::output::Level;
+use crate::partition_key::PartitionKey;
 
 /// Share partitions of a broker.
 #[derive(Default)]

@@ -14,10 +14,9 @@ use super::acknowledgements::{Asked, Outcomes, UnsavedAcknowledgements};
 use super::fetching::FetchedPartition;
 use super::responses::{acknowledge_response, fetch_response};
 use super::sessions::ShareMember;
-use crate::broker::replica::partition::PartitionKey;
-use crate::network::conns::Token;
-use crate::network::endpoint::LocalEndpoint;
-use crate::network::request::Answer;
+use crate::partition_key::PartitionKey;
+use crate::request::endpoint::LocalEndpoint;
+use crate::request::{Answer, Token};
 
 /// A request of a member that has no response yet.
 #[derive(Debug)]

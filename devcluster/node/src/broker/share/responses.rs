@@ -13,8 +13,8 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::fetching::FetchedPartition;
 use super::requests::{ShareRequest, Stage};
-use crate::broker::replica::partition::PartitionKey;
 use crate::network::advertised::leader_hint;
+use crate::partition_key::PartitionKey;
 use crate::view::ClusterView;
 
 /// Adds the result of a partition to the response to ShareFetch or ShareAcknowledge. If it sends the member to another

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
 
-use crate::broker::replica::partition::PartitionKey;
 use crate::event::ConnId;
+use crate::partition_key::PartitionKey;
 
 /// Epoch of the request that begins a session.
 pub(crate) const BEGINS: i32 = 0;

@@ -17,7 +17,7 @@ use kr_wire::messages::{
 };
 use kr_wire::share_records::{SharePartitionKey, StateBatch};
 
-use crate::network::conns::Token;
+use crate::request::Token;
 
 /// A request of which not all share partitions have a result.
 #[derive(Debug)]

@@ -21,10 +21,9 @@ use kr_wire::topic_ref::TopicRef;
 use super::TxnDriver;
 use crate::broker::coordinators::{Coordinators, Leadership};
 use crate::broker::replica::Replicas;
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::replica::waits::{MarkerPosition, Owner, WrittenMarker};
-use crate::network::conns::Token;
-use crate::network::request::Answer;
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Token};
 use crate::view::ClusterView;
 
 /// Request that waits until all its markers are replicated.
@@ -40,7 +39,7 @@ pub(crate) type MarkerWaits = BTreeMap<Token, MarkerWait>;
 impl TxnDriver<'_> {
     /// Appends the markers of a request.
     pub(crate) fn write_markers(&mut self, token: Token, request: &WriteTxnMarkersRequest) -> Answer {
-        let view = &self.env.view(self.quorum);
+        let view = &self.quorum.view(self.env);
         let (replicas, groups) = (&mut *self.replicas, &self.groups.coordinators);
         let mut response = WriteTxnMarkersResponse::default();
         let mut written = Vec::new();

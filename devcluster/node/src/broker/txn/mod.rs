@@ -27,8 +27,8 @@ use super::replica::{ReplicaDriver, Replicas};
 use super::share::Shares;
 use crate::config::Settings;
 use crate::env::Env;
-use crate::network::conns::Token;
 use crate::quorum::Quorum;
+use crate::request::Token;
 use crate::view::ClusterView;
 
 pub(crate) mod marker_calls;
@@ -131,7 +131,7 @@ impl CoordinatorDriver for TxnDriver<'_> {
 
 impl TxnDriver<'_> {
     pub(crate) fn view(&self) -> ClusterView<'_> {
-        self.env.view(self.quorum)
+        self.quorum.view(self.env)
     }
 
     fn group_driver(&mut self) -> GroupDriver<'_> {

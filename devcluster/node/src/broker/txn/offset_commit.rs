@@ -8,9 +8,9 @@ use kr_wire::topic_ref::TopicRef;
 use super::TxnDriver;
 use super::writes::TxnClient;
 use crate::broker::group::responses::{GroupApi, KnownCommit};
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::replica::verified::{FirstWrite, RefusedPartitions};
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Context};
 
 impl TxnDriver<'_> {
     /// Returns the `__consumer_offsets` partition of a group, if this broker hosts it.

@@ -18,9 +18,8 @@ use kr_wire::time::Mono;
 
 use super::TxnDriver;
 use super::responses::init_refused;
-use crate::network::conns::Token;
 use crate::network::links::CallTag;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, Token};
 
 /// Percentage of a block after which the next block is requested.
 const PREFETCH_PERCENT: i64 = 90;

@@ -6,8 +6,7 @@ use kr_wire::messages::ListTransactionsRequest;
 
 use super::TxnDriver;
 use super::responses::{TxnApi, TxnWait};
-use crate::network::conns::Token;
-use crate::network::request::{Answer, Context};
+use crate::request::{Answer, Context, Token};
 
 impl TxnDriver<'_> {
     /// Assigns a transactional id to a producer. The coordinator may need a new producer id for it.

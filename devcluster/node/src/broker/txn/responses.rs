@@ -13,7 +13,7 @@ use kr_wire::messages::{
     InitProducerIdResponse, ListTransactionsResponse, TopicName, TransactionalId,
 };
 
-use crate::network::conns::Token;
+use crate::request::Token;
 
 /// First version of AddPartitionsToTxn with several transactions per request. Brokers send it.
 pub(crate) const FIRST_BATCHED: i16 = 4;

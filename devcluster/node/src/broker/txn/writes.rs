@@ -21,11 +21,11 @@ use kr_wire::time::Mono;
 use super::TxnDriver;
 use crate::broker::coordinators::CoordinatorDriver;
 use crate::broker::group::responses::KnownCommit;
-use crate::broker::replica::partition::PartitionKey;
 use crate::broker::replica::verified::{FirstWrite, RefusedPartitions};
 use crate::broker::replica::{Replicas, produce};
 use crate::network::links::{CallTag, Purpose};
-use crate::network::request::{Answer, Context};
+use crate::partition_key::PartitionKey;
+use crate::request::{Answer, Context};
 
 /// Type of a client, derived from the version of its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -322,7 +322,7 @@ impl TxnDriver<'_> {
         }
         let answer = match write.work {
             Work::Produce(request) => {
-                produce::append(&self.env.view(self.quorum), self.replicas, &write.ctx, &request, refused)
+                produce::append(&self.quorum.view(self.env), self.replicas, &write.ctx, &request, refused)
             }
             Work::OffsetCommit(commit) => {
                 self.commit_offsets(&write.ctx, write.producer, write.client, commit, refused)

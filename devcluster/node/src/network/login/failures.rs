@@ -7,7 +7,7 @@ use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;
 
 use crate::event::ConnId;
-use crate::network::conns::Token;
+use crate::request::Token;
 
 /// Time for which the same failure is not logged again. Otherwise, one client that retries would use up the rate limit
 /// of the log and hide the failures of others.
@@ -16,17 +16,17 @@ const REPEAT_AFTER: Duration = Duration::from_secs(60);
 const MAX_LINES: usize = 256;
 
 /// Connection that is closed after a delay, which slows down clients that guess passwords or retry in a loop.
-pub(super) struct DelayedClose {
-    pub(super) at: Mono,
-    pub(super) conn: ConnId,
-    pub(super) response: Option<(Token, ResponseKind)>,
+pub(crate) struct DelayedClose {
+    pub(crate) at: Mono,
+    pub(crate) conn: ConnId,
+    pub(crate) response: Option<(Token, ResponseKind)>,
 }
 
 /// Recent failures of logins.
 #[derive(Default)]
 pub(crate) struct LoginFailures {
     /// Connections to close, oldest first.
-    pub(super) delayed: VecDeque<DelayedClose>,
+    pub(crate) delayed: VecDeque<DelayedClose>,
     /// Lines with the time from which they may be logged again.
     logged: BTreeMap<String, Mono>,
 }
@@ -37,7 +37,7 @@ impl LoginFailures {
     }
 
     /// Returns true if a line was not logged recently, and remembers it.
-    pub(super) fn is_new(&mut self, line: &str, now: Mono) -> bool {
+    pub(crate) fn is_new(&mut self, line: &str, now: Mono) -> bool {
         self.logged.retain(|_, until| now < *until);
         let is_new = !self.logged.contains_key(line);
         if is_new && self.logged.len() < MAX_LINES {
@@ -48,7 +48,7 @@ impl LoginFailures {
 }
 
 /// Quotes text from a client for the log: shortened, and without control characters.
-pub(super) fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     const MAX_CHARACTERS: usize = 200;
     format!("{:?}", text.chars().take(MAX_CHARACTERS).collect::<String>())
 }

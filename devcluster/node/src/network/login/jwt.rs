@@ -14,8 +14,8 @@ use serde_json::Value;
 
 use super::failures::quoted;
 use super::sasl::{Identity, LoginInputs};
+use crate::access::principal::Principal;
 use crate::config::login::JwtRules;
-use crate::network::principal::Principal;
 
 /// Reason why a token is rejected. It never contains the token.
 pub(super) enum InvalidToken {

@@ -8,7 +8,7 @@ use kr_kafka::scram::is_same_secret;
 
 use super::failures::quoted;
 use super::sasl::{Identity, LoginInputs, Rejection, Step, check_authorization_id};
-use crate::network::principal::Principal;
+use crate::access::principal::Principal;
 
 /// Checks the only message of a client.
 pub(super) fn check(message: &str, inputs: &LoginInputs<'_>) -> Result<Step, Rejection> {

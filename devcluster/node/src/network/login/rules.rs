@@ -7,10 +7,8 @@ use kr_metadata::image::{Image, ResourceType};
 
 use super::jwt;
 use crate::config::NodeConfig;
-use crate::config::listeners::{Listeners, SocketRules};
+use crate::config::listeners::Listeners;
 use crate::config::login::ListenerError;
-use crate::env::Env;
-use crate::output::{Level, Output};
 use crate::view::ClusterView;
 
 /// Checks that the key sets for OAUTHBEARER can be read.
@@ -26,7 +24,8 @@ fn is_login_config(key: &str) -> bool {
     ["listener.name.", "ssl.", "sasl."].iter().any(|prefix| key.starts_with(prefix))
 }
 
-fn dynamic_configs<'a>(
+/// Returns the dynamic configs of this node for TLS and SASL.
+pub(crate) fn dynamic_configs<'a>(
     config: &NodeConfig,
     image: &'a Image,
 ) -> impl Iterator<Item = (&'a String, &'a String)> + use<'a> {
@@ -35,7 +34,7 @@ fn dynamic_configs<'a>(
 }
 
 /// Returns the user's properties, overridden by the dynamic configs for TLS and SASL.
-fn current_properties(config: &NodeConfig, image: &Image) -> BTreeMap<String, String> {
+pub(crate) fn current_properties(config: &NodeConfig, image: &Image) -> BTreeMap<String, String> {
     let all = config.properties.iter().chain(dynamic_configs(config, image));
     all.map(|(key, value)| (key.clone(), value.clone())).collect()
 }
@@ -55,28 +54,4 @@ pub(crate) fn check_change(view: &ClusterView<'_>, changes: &[(&str, Option<&str
     }
     let listeners = view.config.listeners(&properties).map_err(|error| error.to_string())?;
     view.config.check_stores.map_or(Ok(()), |check| check(&listeners))
-}
-
-impl Env {
-    /// Returns the rules for the listeners that the roles of this node have.
-    pub(crate) fn socket_rules(&self) -> Vec<SocketRules> {
-        self.config.own_listeners(&self.settings.listeners).map(SocketRules::of).collect()
-    }
-
-    /// Applies the dynamic configs of this node to its listeners. Key stores are read again even if their paths are
-    /// unchanged. Established connections are not affected.
-    pub(crate) fn reconfigure_listeners(&mut self, image: &Image) {
-        let is_dynamic = dynamic_configs(&self.config, image).next().is_some();
-        if !std::mem::replace(&mut self.has_dynamic_listeners, is_dynamic) && !is_dynamic {
-            return;
-        }
-        match self.config.listeners(&current_properties(&self.config, image)) {
-            Ok(listeners) => self.settings.listeners = listeners,
-            Err(error) => {
-                return self.log(Level::Error, format!("the listeners keep their settings: {error}"));
-            }
-        }
-        let with_tls = self.socket_rules().into_iter().filter(|rules| rules.tls.is_some());
-        self.out.extend(with_tls.map(|rules| Output::Reload(Box::new(rules))));
-    }
 }

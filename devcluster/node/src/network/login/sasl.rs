@@ -6,22 +6,22 @@ use kr_kafka::scram::Hash;
 use kr_log::Disk;
 use kr_metadata::image::Image;
 
+use crate::access::principal::Principal;
 use crate::config::login::SaslSettings;
-use crate::network::principal::Principal;
 
 /// Inputs of a mechanism.
-pub(super) struct LoginInputs<'a> {
-    pub(super) settings: &'a SaslSettings,
-    pub(super) image: &'a Image,
-    pub(super) disk: &'a dyn Disk,
-    pub(super) wall_ms: i64,
+pub(crate) struct LoginInputs<'a> {
+    pub(crate) settings: &'a SaslSettings,
+    pub(crate) image: &'a Image,
+    pub(crate) disk: &'a dyn Disk,
+    pub(crate) wall_ms: i64,
     /// Random number for a nonce.
-    pub(super) random: u128,
+    pub(crate) random: u128,
 }
 
 /// Message that the node expects next.
 #[derive(Debug)]
-pub(super) enum Exchange {
+pub(crate) enum Exchange {
     First(Mechanism),
     ScramFinal(ScramChallenge),
     /// Any message, which is answered with this rejection.
@@ -29,17 +29,17 @@ pub(super) enum Exchange {
 }
 
 /// State between the two messages of a SCRAM client.
-pub(super) struct ScramChallenge {
-    pub(super) hash: Hash,
-    pub(super) identity: Identity,
-    pub(super) stored_key: bytes::Bytes,
-    pub(super) server_key: bytes::Bytes,
+pub(crate) struct ScramChallenge {
+    pub(crate) hash: Hash,
+    pub(crate) identity: Identity,
+    pub(crate) stored_key: bytes::Bytes,
+    pub(crate) server_key: bytes::Bytes,
     /// Nonces of client and server.
-    pub(super) nonce: String,
+    pub(crate) nonce: String,
     /// Expected value of the attribute `c`.
-    pub(super) channel_binding: String,
+    pub(crate) channel_binding: String,
     /// First messages of client and server, which both sign.
-    pub(super) transcript: String,
+    pub(crate) transcript: String,
 }
 
 /// Omits the keys.
@@ -51,41 +51,41 @@ impl std::fmt::Debug for ScramChallenge {
 
 /// Result of a valid message, with the reply for the client.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(crate) enum Step {
     Continue(Vec<u8>, Exchange),
     Done(Vec<u8>, Identity),
 }
 
 /// Identity that a client has proved.
 #[derive(Debug)]
-pub(super) struct Identity {
-    pub(super) principal: Principal,
+pub(crate) struct Identity {
+    pub(crate) principal: Principal,
     /// Expiry of the credential in milliseconds since 1970.
-    pub(super) expires_ms: Option<i64>,
+    pub(crate) expires_ms: Option<i64>,
 }
 
 /// Reason why a login fails.
 #[derive(Debug)]
-pub(super) struct Rejection {
+pub(crate) struct Rejection {
     /// Cause for the log. It contains no secret.
-    pub(super) cause: String,
+    pub(crate) cause: String,
     /// Message for the client, as from Kafka. By default, it only says that the credentials are invalid.
-    pub(super) message: Option<String>,
+    pub(crate) message: Option<String>,
 }
 
 impl Rejection {
     /// Creates a rejection whose cause the client does not learn.
-    pub(super) fn because(cause: impl Into<String>) -> Self {
+    pub(crate) fn because(cause: impl Into<String>) -> Self {
         Self { cause: cause.into(), message: None }
     }
 
-    pub(super) fn with_message(self, message: impl Into<String>) -> Self {
+    pub(crate) fn with_message(self, message: impl Into<String>) -> Self {
         Self { message: Some(message.into()), ..self }
     }
 }
 
 /// Rejects a client that wants to act as another user.
-pub(super) fn check_authorization_id(requested: &str, user: &str) -> Result<(), Rejection> {
+pub(crate) fn check_authorization_id(requested: &str, user: &str) -> Result<(), Rejection> {
     if requested.is_empty() || requested == user {
         return Ok(());
     }
@@ -95,13 +95,13 @@ pub(super) fn check_authorization_id(requested: &str, user: &str) -> Result<(), 
 }
 
 /// Splits off the header `n,[a=NAME],` (RFC 5801). Returns the authorization id and the rest.
-pub(super) fn split_gs2_header(message: &str) -> Option<(String, &str)> {
+pub(crate) fn split_gs2_header(message: &str) -> Option<(String, &str)> {
     let (id, rest) = message.strip_prefix("n,")?.split_once(',')?;
     Some((if id.is_empty() { String::new() } else { decode_name(id.strip_prefix("a=")?)? }, rest))
 }
 
 /// Decodes a name in which commas and equals signs are escaped.
-pub(super) fn decode_name(text: &str) -> Option<String> {
+pub(crate) fn decode_name(text: &str) -> Option<String> {
     let is_valid = text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
     (is_valid && !text.is_empty() && !text.contains('\0'))
         .then(|| text.replace("=2C", ",").replace("=3D", "="))

@@ -18,7 +18,7 @@ use super::sasl::{
     Exchange, Identity, LoginInputs, Rejection, ScramChallenge, Step, check_authorization_id, decode_name,
     split_gs2_header,
 };
-use crate::network::principal::Principal;
+use crate::access::principal::Principal;
 
 /// Maximum size of the first message, which is kept until the second one arrives.
 const MAX_FIRST_BYTES: usize = 4096;

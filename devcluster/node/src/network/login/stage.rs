@@ -30,21 +30,21 @@ pub(crate) enum Stage {
 /// SASL login in progress.
 #[derive(Debug)]
 pub(crate) struct Attempt {
-    pub(super) enabled: EnabledMechanism,
-    pub(super) exchange: Exchange,
+    pub(crate) enabled: EnabledMechanism,
+    pub(crate) exchange: Exchange,
     /// True if the messages are not wrapped in SaslAuthenticate requests (SaslHandshake version 0).
-    pub(super) is_raw: bool,
+    pub(crate) is_raw: bool,
     /// Session that this login renews.
-    pub(super) previous: Option<Session>,
+    pub(crate) previous: Option<Session>,
 }
 
 /// SASL login that expires.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Session {
-    pub(super) mechanism: Mechanism,
-    pub(super) expires: Mono,
+    pub(crate) mechanism: Mechanism,
+    pub(crate) expires: Mono,
     /// Start of the latest re-authentication.
-    pub(super) renewed: Option<Mono>,
+    pub(crate) renewed: Option<Mono>,
 }
 
 impl Stage {
@@ -65,7 +65,7 @@ impl Stage {
         matches!(self, Self::Exchange(attempt) if attempt.is_raw)
     }
 
-    pub(super) fn after_tls(protocol: SecurityProtocol) -> Self {
+    pub(crate) fn after_tls(protocol: SecurityProtocol) -> Self {
         if protocol.is_sasl() {
             Self::Handshake { version_requests_left: MAX_VERSION_REQUESTS }
         } else {

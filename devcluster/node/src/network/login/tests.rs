@@ -16,9 +16,8 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use serde_json::{Value, json};
 
-use super::gate::advance;
 use super::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
-use super::scram_records;
+use super::{advance, scram_records};
 use crate::config::listeners::Listeners;
 use crate::config::login::SaslSettings;
 

@@ -1,7 +1,13 @@
 //! Services that all parts of a node share: configuration, time, disk, connections and the queue of outputs.
 //!
-//! [`crate::network`] adds the methods that answer requests and call other nodes. No method of [`Env`] calls a part.
+//! The files of this folder add the methods that answer, throttle and observe requests. No method of [`Env`] calls a part.
 //! Anything that concerns another part is queued as a [`LocalEvent`], which the node handles in the same turn.
+
+mod late_errors;
+mod listeners;
+mod observing;
+pub(crate) mod responses;
+mod throttling;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
@@ -16,20 +22,18 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
 use crate::access::{AuditLine, Authorizer};
-use crate::broker::replica::partition::PartitionKey;
 use crate::config::{NodeConfig, Settings};
 use crate::event::FlushToken;
 use crate::fault_rules::held::Held;
 use crate::log_dirs::LogDirs;
 use crate::log_limit::LogLimit;
 use crate::network::conns::{ClosedConn, Conns};
-use crate::network::links::{Ended, Links};
+use crate::network::links::{Call, Ended, Links, Purpose};
 use crate::network::login::LoginFailures;
-use crate::network::request::Context;
 use crate::output::{Level, Output};
-use crate::quorum::Quorum;
+use crate::partition_key::PartitionKey;
 use crate::quota::{Mutes, Quotas};
-use crate::view::ClusterView;
+use crate::request::Context;
 
 /// Purpose of a flush.
 #[derive(Debug)]
@@ -116,21 +120,10 @@ impl Env {
         }
     }
 
-    /// Returns the cluster as this node sees it.
-    pub(crate) fn view<'a>(&'a self, quorum: &'a Quorum) -> ClusterView<'a> {
-        let Self { config, settings, properties, authorizer, quotas, now, .. } = self;
-        let (image, controller) = (quorum.image(), quorum.leader());
-        ClusterView {
-            image,
-            controller,
-            raft: &quorum.raft,
-            config,
-            settings,
-            properties,
-            authorizer,
-            quotas,
-            now: *now,
-        }
+    /// Sends a request over the link for `purpose`.
+    pub(crate) fn call(&mut self, purpose: Purpose, address: (&str, u16), call: Call) {
+        let ended = self.links.call(purpose, address, call, self.now, &mut self.out);
+        self.local_events.extend(ended.map(LocalEvent::CallEnded));
     }
 
     /// Requests a flush from the driver.

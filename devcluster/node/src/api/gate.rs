@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kr_kafka::sasl::Mechanism;
 use kr_metadata::image::Image;
 use kr_wire::api;
 use kr_wire::error_code::ErrorCode;
@@ -15,17 +14,17 @@ use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::{ApiKey, SaslAuthenticateResponse, SaslHandshakeResponse};
 use rand_chacha::rand_core::Rng;
 
-use super::failures::{DelayedClose, quoted};
-use super::node::offered_secret;
-use super::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
-use super::stage::{Attempt, Session, Stage};
-use super::{oauth, plain, scram};
+use crate::access::principal::Principal;
 use crate::config::listeners::ListenerConfig;
+use crate::config::node_secret::offered_secret;
 use crate::env::Env;
 use crate::event::ConnId;
-use crate::network::principal::Principal;
-use crate::network::refusals::refuse;
+use crate::network::login::advance;
+use crate::network::login::failures::{DelayedClose, quoted};
+use crate::network::login::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
+use crate::network::login::stage::{Attempt, Session, Stage};
 use crate::output::{Level, Output};
+use crate::request::refusals::refuse;
 
 /// Minimum time between two re-authentications of a connection, as in Kafka.
 const MIN_RENEWAL_INTERVAL: Duration = Duration::from_secs(1);
@@ -39,22 +38,6 @@ pub(crate) struct Gate<'a> {
     conn: ConnId,
     /// Header of the current request. Empty for a frame without one.
     header: RequestHeader,
-}
-
-/// Runs the next step of an exchange.
-pub(super) fn advance(
-    exchange: Exchange,
-    message: &[u8],
-    inputs: &LoginInputs<'_>,
-) -> Result<Step, Rejection> {
-    let text = || std::str::from_utf8(message).map_err(|_| Rejection::because("the message is not UTF-8"));
-    match exchange {
-        Exchange::First(Mechanism::Plain) => plain::check(text()?, inputs),
-        Exchange::First(Mechanism::Scram(hash)) => scram::challenge(hash, text()?, inputs),
-        Exchange::First(Mechanism::OauthBearer) => oauth::check(text()?, inputs),
-        Exchange::ScramFinal(challenge) => scram::verify(challenge, text()?),
-        Exchange::Doomed(rejection) => Err(rejection),
-    }
 }
 
 impl<'a> Gate<'a> {
@@ -321,22 +304,6 @@ impl<'a> Gate<'a> {
     fn set_stage(&mut self, stage: Stage) {
         if let Some(state) = self.env.conns.get_mut(self.conn) {
             state.stage = stage;
-        }
-    }
-}
-
-impl Env {
-    /// Answers and closes the connections whose delay after a failed login is over.
-    pub(crate) fn close_failed_logins(&mut self) {
-        while self.login_failures.next_deadline().is_some_and(|at| at <= self.now.mono)
-            && let Some(DelayedClose { conn, response, .. }) = self.login_failures.delayed.pop_front()
-        {
-            if let Some((token, response)) = response {
-                self.respond(token, response);
-            }
-            if self.conns.get(conn).is_some() {
-                self.close(conn);
-            }
         }
     }
 }

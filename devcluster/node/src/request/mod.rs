@@ -1,5 +1,10 @@
 //! Request as the handlers get it, and the result of a handler.
 
+pub(crate) mod endpoint;
+pub(crate) mod item_refusals;
+pub(crate) mod refusals;
+pub(crate) mod rejected_items;
+
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,12 +17,15 @@ use kr_wire::ids::PartitionId;
 use kr_wire::message::{EncodeError, ResponseKind};
 use kr_wire::topic_ref::TopicRef;
 
-use super::conns::Token;
-use super::endpoint::LocalEndpoint;
-use super::principal::Principal;
+use self::endpoint::LocalEndpoint;
+use crate::access::principal::Principal;
 use crate::event::Listener;
 use crate::fault_rules::effects::ItemErrors;
 use crate::fault_rules::errors::Timing;
+
+/// Id of an unanswered request, unique within a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Token(pub(crate) u64);
 
 /// Properties of a request, in addition to its body.
 #[derive(Clone, Debug)]

@@ -9,21 +9,23 @@ use kr_metadata::image::Image;
 use kr_wire::api::ApiKey;
 use kr_wire::message::ResponseKind;
 
-use super::{QuotaKind, RequestQuota};
-use crate::env::Env;
+use super::Env;
 use crate::event::{ConnId, Listener};
-use crate::network::request::Context;
+use crate::quota::{QuotaKind, RequestQuota, throttle_field, throttle_millis};
+use crate::request::Context;
 
 /// Estimated time for a request, and for each of its bytes. A node has no clock with which to measure it.
 const REQUEST_SECONDS: f64 = 100e-6;
 const BYTE_SECONDS: f64 = 1e-9;
 
-/// Converts a throttle time for a response.
-pub(crate) fn throttle_millis(time: Duration) -> i32 {
-    i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
-}
-
 impl Env {
+    /// Mutes a connection for at least this time.
+    pub(crate) fn mute(&mut self, conn: ConnId, time: Duration) {
+        if !time.is_zero() {
+            self.mutes.mute(conn, self.now.mono + time, &mut self.out);
+        }
+    }
+
     /// Charges a request of `size` bytes that has arrived, and mutes the connection if a quota is exceeded.
     pub(crate) fn charge_request(&mut self, image: &Image, conn: ConnId, ctx: &mut Context, size: usize) {
         if !self.quotas.prepare(image) || ctx.listener != Listener::Broker {
@@ -71,30 +73,5 @@ impl Env {
         let time = for_bytes.max(Duration::from_millis(u64::try_from(*millis).unwrap_or(0)));
         *millis = throttle_millis(time.max(quota.throttle_time));
         self.mute(conn, time);
-    }
-}
-
-/// Returns `throttle_time_ms` of a response to a client.
-pub(super) fn throttle_field(response: &mut ResponseKind) -> Option<&mut i32> {
-    macro_rules! field_of {
-        ($($api:ident)*) => {
-            match response {
-                $(ResponseKind::$api(response) => Some(&mut response.throttle_time_ms),)*
-                _ => None,
-            }
-        };
-    }
-    field_of! {
-        AddOffsetsToTxn AddPartitionsToTxn AddRaftVoter AlterClientQuotas AlterConfigs AlterPartitionReassignments
-        AlterReplicaLogDirs AlterShareGroupOffsets AlterUserScramCredentials ApiVersions ConsumerGroupDescribe
-        ConsumerGroupHeartbeat CreateAcls CreateDelegationToken CreatePartitions CreateTopics DeleteAcls DeleteGroups
-        DeleteRecords DeleteShareGroupOffsets DeleteTopics DescribeAcls DescribeClientQuotas DescribeCluster
-        DescribeConfigs DescribeDelegationToken DescribeGroups DescribeLogDirs DescribeProducers
-        DescribeShareGroupOffsets DescribeTopicPartitions DescribeTransactions DescribeUserScramCredentials
-        ElectLeaders EndTxn ExpireDelegationToken FindCoordinator Heartbeat IncrementalAlterConfigs InitProducerId
-        JoinGroup LeaveGroup ListConfigResources ListGroups ListOffsets ListPartitionReassignments ListTransactions
-        Metadata OffsetCommit OffsetDelete OffsetFetch OffsetForLeaderEpoch RemoveRaftVoter RenewDelegationToken
-        ShareAcknowledge ShareFetch ShareGroupDescribe ShareGroupHeartbeat StreamsGroupDescribe StreamsGroupHeartbeat
-        SyncGroup TxnOffsetCommit UnregisterBroker UnregisterController UpdateFeatures
     }
 }

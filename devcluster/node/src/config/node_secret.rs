@@ -28,7 +28,7 @@ impl NodeSecret {
         vec![Bytes::from([&NODE_LOGIN_PREFIX[..], &self.0].concat())]
     }
 
-    pub(super) fn matches(&self, offered: &[u8]) -> bool {
+    pub(crate) fn matches(&self, offered: &[u8]) -> bool {
         is_same_secret(&self.0, offered)
     }
 }

@@ -15,11 +15,11 @@ pub(crate) struct LocalEndpoint {
     pub(crate) listener: String,
     pub(crate) protocol: SecurityProtocol,
     /// Name of the endpoint for other machines, unless the client connected to localhost.
-    pub(super) remote_listener: Option<String>,
+    pub(crate) remote_listener: Option<String>,
     /// True if the properties define the advertised host.
-    pub(super) has_fixed_host: bool,
+    pub(crate) has_fixed_host: bool,
     /// True if the client has logged in as a node.
-    pub(super) is_node: bool,
+    pub(crate) is_node: bool,
 }
 
 impl LocalEndpoint {

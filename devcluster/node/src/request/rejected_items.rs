@@ -9,7 +9,7 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::{AlterConfigsResponse, IncrementalAlterConfigsResponse};
 
 use super::item_refusals::refuse_items;
-use super::principal::Principal;
+use crate::access::principal::Principal;
 use crate::access::{Authorizer, ResponseFilter};
 
 /// Reason why an item is rejected.

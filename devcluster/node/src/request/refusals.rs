@@ -5,8 +5,8 @@
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 
+use super::Answer;
 use super::item_refusals::refuse_items;
-use super::request::Answer;
 
 /// Rejects a request, or closes the connection if the response has no field for an error.
 pub(crate) fn answer(request: &RequestKind, code: ErrorCode, message: &str) -> Answer {

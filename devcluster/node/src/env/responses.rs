@@ -8,16 +8,15 @@ use kr_wire::header;
 use kr_wire::message::{self, ResponseKind};
 use kr_wire::messages::EnvelopeResponse;
 
-use super::conns::{Origin, Pending, Token};
-use super::links::{CallReply, CallTag, Ended};
-use super::request::Answer;
-use super::{late_errors, refusals};
-use crate::env::{Env, LocalEvent};
+use super::{Env, LocalEvent, late_errors};
 use crate::event::ConnId;
 use crate::fault_rules::effects::ResponseFault;
 use crate::fault_rules::held::DelayedResponse;
+use crate::network::conns::{Origin, Pending};
+use crate::network::links::{CallReply, CallTag, Ended};
 use crate::observation::RequestOutcome;
 use crate::output::{Level, Output};
+use crate::request::{Answer, Token, refusals};
 
 impl Env {
     /// Sends an answer to the client of a request.

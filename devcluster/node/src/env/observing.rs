@@ -9,11 +9,12 @@ use kr_wire::message::{self, RequestKind};
 use kr_wire::produce::ProduceRequest;
 use kr_wire::time::Now;
 
-use super::conns::{Conns, Token};
-use super::login::Stage;
-use super::login::node::offered_secret;
+use crate::config::node_secret::offered_secret;
 use crate::event::ConnId;
+use crate::network::conns::Conns;
+use crate::network::login::Stage;
 use crate::observation::{Observation, ObservedDetail, RequestOutcome, ServedRequest};
+use crate::request::Token;
 use crate::selection::{NODE_SOFTWARE, Source};
 
 /// API key and version in place of those of a frame without a header.

@@ -10,15 +10,15 @@ use std::time::Duration;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{RequestKind, ResponseKind};
 
-use super::advertised::node_endpoint;
-use super::conns::Origin;
-use super::endpoint::LocalEndpoint;
-use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
-use super::principal::Principal;
-use super::request::Sender;
+use crate::access::principal::Principal;
 use crate::env::{Env, LocalEvent};
 use crate::event::Listener;
+use crate::network::advertised::node_endpoint;
+use crate::network::conns::Origin;
+use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::quorum::Quorum;
+use crate::request::Sender;
+use crate::request::endpoint::LocalEndpoint;
 
 /// Timeout of a request to the active controller.
 const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -57,12 +57,6 @@ impl Env {
         let call = Call { tag, body: CallBody::message(request), timeout: BROKER_TIMEOUT };
         self.call(purpose, (&endpoint.host, endpoint.port), call);
         true
-    }
-
-    /// Sends a request over the link for `purpose`.
-    pub(crate) fn call(&mut self, purpose: Purpose, address: (&str, u16), call: Call) {
-        let ended = self.links.call(purpose, address, call, self.now, &mut self.out);
-        self.local_events.extend(ended.map(LocalEvent::CallEnded));
     }
 
     fn call_self(&mut self, listener: Listener, tag: CallTag, request: RequestKind) {

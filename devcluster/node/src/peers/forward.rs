@@ -15,12 +15,10 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::EnvelopeRequest;
 use kr_wire::time::Mono;
 
-use super::conns::Token;
-use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
-use super::refusals;
-use super::request::{Answer, Context};
 use crate::env::{Env, LocalEvent};
+use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::quorum::Quorum;
+use crate::request::{Answer, Context, Token, refusals};
 
 /// Maximum time for which a request waits for a controller.
 const MAX_WAIT: Duration = Duration::from_secs(30);
