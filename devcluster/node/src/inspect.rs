@@ -1,6 +1,4 @@
 //! Read-only access to the state of a node, for the checks of the simulator.
-//!
-//! Available only with the feature `inspect`.
 
 use kr_log::Log;
 use kr_metadata::Image;
