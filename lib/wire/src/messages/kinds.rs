@@ -55,12 +55,12 @@ macro_rules! kind {
 
             /// Returns the message as a tree, with the fields that a version has. The tree contains any credentials.
             pub fn tree(&self, version: i16) -> $crate::display_value::DisplayValue {
-                schema::struct_tree(self.message(), version)
+                contents::tree(fields::View::Struct(self.message()), version)
             }
 
             /// Passes every error code of the message and of its items to `found`, except those for success.
             pub fn errors(&self, version: i16, mut found: impl FnMut($crate::error_code::ErrorCode)) {
-                schema::struct_errors(self.message(), version, &mut found);
+                contents::errors(fields::View::Struct(self.message()), version, &mut found);
             }
 
             /// Returns an empty message of an API, which can then be decoded.
@@ -70,13 +70,13 @@ macro_rules! kind {
                 }
             }
 
-            pub(crate) fn message(&self) -> &dyn schema::Struct {
+            pub(crate) fn message(&self) -> &dyn fields::Struct {
                 match self {
                     $(Self::$api(message) => message,)*
                 }
             }
 
-            pub(crate) fn message_mut(&mut self) -> &mut dyn schema::Struct {
+            pub(crate) fn message_mut(&mut self) -> &mut dyn fields::Struct {
                 match self {
                     $(Self::$api(message) => message,)*
                 }
