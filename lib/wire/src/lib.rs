@@ -10,6 +10,7 @@ pub mod fetch;
 pub mod frame;
 pub mod header;
 pub mod ids;
+pub mod items;
 pub mod leader_hint;
 pub mod message;
 pub mod messages;

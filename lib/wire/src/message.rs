@@ -8,6 +8,7 @@ use crate::api::{self, ApiKey};
 use crate::frame::{self, Frame};
 use crate::header::{self, RequestHeader};
 use crate::messages;
+use crate::messages::fields::Slot;
 pub use crate::messages::{RequestKind, ResponseKind};
 use crate::primitives::{DecodeError, Decoded, Writer};
 pub use crate::text::StrBytes;
@@ -52,6 +53,15 @@ pub fn throttle_time(key: i16, version: i16, body: &Bytes) -> Option<Duration> {
         _ => find(decode_response(key, version, body.clone()).ok()?)?.1,
     };
     u64::try_from(millis).ok().filter(|millis| *millis > 0).map(Duration::from_millis)
+}
+
+/// Replaces `throttle_time_ms` of a response with the result of `update`. Does nothing if the API has no such field.
+pub fn update_throttle_time(response: &mut ResponseKind, update: &mut dyn FnMut(i32) -> i32) {
+    response.message_mut().edit_field("throttle_time_ms", &mut |slot| {
+        if let Slot::I32(millis) = slot {
+            *millis = update(*millis);
+        }
+    });
 }
 
 /// Encodes a request with length field, header and body as a single piece.

@@ -14,6 +14,14 @@ macro_rules! apis {
             $($api = $key,)*
         }
 
+        impl ApiKey {
+            pub(crate) fn layout(self) -> &'static layout::Layout {
+                match self {
+                    $(Self::$api => &$module::LAYOUT,)*
+                }
+            }
+        }
+
         impl TryFrom<i16> for ApiKey {
             type Error = ();
 

@@ -4,6 +4,7 @@ mod codec;
 mod contents;
 pub(crate) mod fields;
 mod kinds;
+pub(crate) mod layout;
 mod schema;
 
 pub(crate) use codec::{read_message, write_message};
