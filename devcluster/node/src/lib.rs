@@ -37,6 +37,7 @@ pub use kr_coordinator::ForcedRebalance;
 pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 
+pub use api::rule_checks::injectable_errors;
 pub use api::table::served;
 pub use config::listeners::{ListenerConfig, Listeners, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
@@ -49,7 +50,6 @@ pub use config::{
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
 pub use fault_rules::{
     Chance, ErrorName, FaultAction, FaultRule, FaultRules, RuleError, RuleState, RuleStatus,
-    injectable_errors,
 };
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]

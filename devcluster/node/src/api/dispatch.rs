@@ -10,21 +10,22 @@
 //! wait returns [`Answer::Later`], and its part calls `Env::answer` with the token of the request.
 
 use bytes::Bytes;
-use kr_wire::api::{self, ApiKey, ApiRow};
+use kr_wire::api::{self, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
-use kr_wire::message::{self, RequestKind};
-use kr_wire::messages::EnvelopeRequest;
+use kr_wire::items::{self, RejectedItem};
+use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::primitives::DecodeError;
 
 use super::body::Body;
 use super::handlers::{api_versions, envelope};
-use super::route::{Precheck, Route, request};
+use super::route::{Precheck, Route};
+use super::row::Row;
 use super::subjects::subjects;
 use super::unserved::{self, Unserved};
 use super::{access, faults, table};
 use crate::config::node_secret::offered_secret;
-use crate::controller::{Decide, not_controller};
+use crate::controller::{ControllerMethod, not_controller};
 use crate::env::responses::failed_envelope;
 use crate::event::{ConnId, Listener};
 use crate::network::conns::Origin;
@@ -33,7 +34,7 @@ use crate::node::Node;
 use crate::observation::ObservedDetail;
 use crate::output::Level;
 use crate::request::refusals::refuse;
-use crate::request::rejected_items::{RejectedItem, ResponseChanges, empty_response, with_rejected};
+use crate::request::response_changes::ResponseChanges;
 use crate::request::{Answer, Context};
 
 impl Node {
@@ -71,44 +72,44 @@ impl Node {
             }
         };
         let body = frame.slice(length..);
-        let Some(row) = api::row(header.api_key).filter(|row| table::serves(row.key, listener)) else {
+        let Some((api, row)) = api::row(header.api_key).zip(table::find_on(header.api_key, listener)) else {
             return self.refuse_unserved(conn, listener, &header, body);
         };
-        if !row.has_version(header.api_version) {
-            return self.refuse_version(conn, header, row);
+        if !api.has_version(header.api_version) {
+            return self.refuse_version(conn, header, api);
         }
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
-        self.env.charge_request(self.quorum.image(), conn, &mut ctx, frame.len());
+        self.env.charge_request(self.quorum.image(), conn, &mut ctx, row.options.quota, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
             Ok(body) => {
                 if is_counted && let Body::Produce(request) = &body {
                     self.env.conns.count_records(conn, request);
                 }
-                self.inject_faults(conn, ctx, body, frame);
+                self.inject_faults(row, conn, ctx, body, frame);
             }
             Err(error) => {
-                let reason = format!("unreadable {} from {client}: {error}", row.name);
+                let reason = format!("unreadable {} from {client}: {error}", api.name);
                 self.env.answer(ctx.token, Answer::HangUp(reason));
             }
         }
     }
 
     /// Applies the fault rules to the request of a connection, and serves what they leave of it.
-    fn inject_faults(&mut self, conn: ConnId, mut ctx: Context, mut body: Body, frame: Bytes) {
+    fn inject_faults(&mut self, row: &Row, conn: ConnId, mut ctx: Context, mut body: Body, frame: Bytes) {
         if self.env.conns.observer.detail >= ObservedDetail::Trace
             && let Some(served) = self.env.conns.last_observed(conn)
         {
-            served.subjects = subjects(self.quorum.image(), self.broker.as_ref(), &ctx, &body);
+            served.subjects = subjects(row, self.quorum.image(), self.broker.as_ref(), &ctx, &body);
         }
         if self.env.held.drops_requests(conn) {
             self.env.conns.observe_silence(conn);
             return self.env.answer(ctx.token, Answer::Nothing);
         }
         let state = (self.quorum.image(), self.broker.as_ref());
-        let Some(effects) = faults::fire(&mut self.env, state, conn, &ctx, &body) else {
+        let Some(effects) = faults::fire(&mut self.env, state, row, conn, &ctx, &body) else {
             return self.serve(&ctx, body, Some(frame));
         };
-        match faults::apply(&mut self.env, effects, conn, &mut ctx, &mut body) {
+        match faults::apply(&mut self.env, row, effects, conn, &mut ctx, &mut body) {
             Ok(rejected) if rejected.is_empty() => self.serve(&ctx, body, Some(frame)),
             Ok(rejected) => {
                 let remainder = self.register_without(&ctx, rejected);
@@ -122,13 +123,14 @@ impl Node {
     /// them, if the request came from a connection.
     pub(crate) fn serve(&mut self, ctx: &Context, mut body: Body, frame: Option<Bytes>) {
         self.env.authorizer.prepare(&ctx.principal, self.quorum.image(), &*self.env.disk);
-        let Body::Message(request) = &mut body else { return self.route(ctx, body, frame) };
-        let rules = table::access_rules(ctx.api_key, ctx.listener);
-        match access::authorize(rules, &self.quorum.view(&self.env), ctx, request) {
-            Ok(None) => self.route(ctx, body, frame),
+        let Some(row) = table::find(ctx.api_key) else { return self.env.answer(ctx.token, not_served(ctx)) };
+        let Body::Message(request) = &mut body else { return self.route(row, ctx, body, frame) };
+        let rules = row.access_rules(ctx.listener);
+        match access::authorize(rules, row.options.denial, &self.quorum.view(&self.env), ctx, request) {
+            Ok(None) => self.route(row, ctx, body, frame),
             Ok(Some(changes)) => {
                 let remainder = self.register_remainder(ctx, changes);
-                self.route(&remainder, body, None);
+                self.route(row, &remainder, body, None);
             }
             Err(answer) => self.env.answer(ctx.token, answer),
         }
@@ -146,8 +148,8 @@ impl Node {
         self.register_remainder(ctx, ResponseChanges { rejected, filters: Vec::new(), client })
     }
 
-    fn route(&mut self, ctx: &Context, body: Body, frame: Option<Bytes>) {
-        let answer = match table::route_of(ctx.api_key, ctx.listener) {
+    fn route(&mut self, row: &Row, ctx: &Context, body: Body, frame: Option<Bytes>) {
+        let answer = match row.route(ctx.listener) {
             Some(Route::Node(handle)) => handle(&mut self.env, &self.quorum, ctx, body),
             Some(Route::Broker(handle)) => {
                 let answer = self.with_broker(|broker| {
@@ -164,21 +166,24 @@ impl Node {
                 }
                 Err(answer) => answer,
             },
-            Some(Route::Controller(decide)) => self.ask_controller(ctx, body.into_message(), decide),
+            Some(Route::Controller(decide)) => {
+                let method = ControllerMethod { decide, charge: row.options.quota };
+                self.ask_controller(ctx, body.into_message(), method)
+            }
             Some(Route::Forward(precheck)) => {
                 self.check_and_forward(ctx, precheck, body.into_message(), frame)
             }
-            Some(Route::Envelope) => self.open_envelope(ctx, &request!(Envelope, body)),
-            None => Answer::HangUp(format!("API key {} is not served on this listener", ctx.api_key)),
+            Some(Route::Envelope) => self.open_envelope(ctx, &body.into_message()),
+            None => not_served(ctx),
         };
         self.env.answer(ctx.token, answer);
     }
 
-    fn ask_controller(&mut self, ctx: &Context, request: RequestKind, decide: Decide) -> Answer {
+    fn ask_controller(&mut self, ctx: &Context, request: RequestKind, method: ControllerMethod) -> Answer {
         if self.controller.is_none() {
             return not_controller(&self.quorum, &request);
         }
-        self.with_controller(|controller| controller.request(ctx, request, decide)).unwrap_or(Answer::Later)
+        self.with_controller(|controller| controller.request(ctx, request, method)).unwrap_or(Answer::Later)
     }
 
     /// Forwards a request to the active controller, without the items that this broker rejects.
@@ -190,11 +195,18 @@ impl Node {
         frame: Option<Bytes>,
     ) -> Answer {
         let view = self.quorum.view(&self.env);
-        let rejected = precheck.map(|check| check(&view, &mut request)).unwrap_or_default();
+        let decisions = precheck.map(|check| check(&view, &request)).unwrap_or_default();
+        let count = decisions.len();
+        let mut rejected = Vec::new();
+        if decisions.iter().any(Result::is_err) {
+            let mut decisions = decisions.into_iter();
+            let mut check = |_: &[_]| decisions.next().expect("there is one decision for each item");
+            rejected = request.take_rejected(ctx.version, items::Level::Entries, &mut check);
+        }
         if rejected.is_empty() {
             self.forward(ctx, request, frame);
-        } else if let Some(response) = empty_response(&request) {
-            return Answer::now(with_rejected(response, rejected));
+        } else if rejected.len() == count {
+            return Answer::now(ResponseKind::of_rejected(request.key(), &rejected));
         } else {
             let remainder = self.register_without(ctx, rejected);
             self.forward(&remainder, request, None);
@@ -211,7 +223,7 @@ impl Node {
     }
 
     /// Serves the request that a broker has forwarded.
-    fn open_envelope(&mut self, ctx: &Context, request: &EnvelopeRequest) -> Answer {
+    fn open_envelope(&mut self, ctx: &Context, request: &RequestKind) -> Answer {
         match envelope::open(self.is_active_controller(), &mut self.env.conns, ctx, request) {
             Ok((inner, request)) => {
                 self.serve(&inner, request.into(), None);
@@ -267,10 +279,10 @@ impl Node {
 
     /// Closes the connection of a client that sent an unsupported version, as Kafka does. Only ApiVersions is answered.
     fn refuse_version(&mut self, conn: ConnId, header: RequestHeader, row: &ApiRow) {
-        if row.key == ApiKey::ApiVersions as i16 {
+        if let Some(response) = api_versions::unsupported_version(row) {
             // The client can only read a response in version 0 (KIP-511).
             if let Some(ctx) = self.env.conns.request(conn, RequestHeader { api_version: 0, ..header }) {
-                self.env.respond(ctx.token, api_versions::unsupported_version(row));
+                self.env.respond(ctx.token, response);
             }
             return;
         }
@@ -279,4 +291,8 @@ impl Node {
         let what = format!("{name} requests of version {version}; versions {min} to {max} are served");
         self.close_refused(conn, &client, &what);
     }
+}
+
+fn not_served(ctx: &Context) -> Answer {
+    Answer::HangUp(format!("API key {} is not served on this listener", ctx.api_key))
 }

@@ -5,27 +5,25 @@
 use std::sync::Arc;
 
 use kr_log::Piece;
-use kr_metadata::image::{Image, Topic};
+use kr_metadata::image::{Image, ResourceType as ConfigResource, Topic};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchResponse;
-use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
+use kr_wire::items::{self, RejectedItem, Resource};
+use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::topic_ref::TopicRef;
 
-use super::access::refusal;
 use super::body::Body;
-use super::items::{Item, take_rejected, take_rejected_partitions};
+use super::row::{Injection, Row, Subjects};
 use super::subjects::{request_info, subjects};
 use crate::broker::Broker;
 use crate::env::Env;
 use crate::event::{ConnId, Listener};
 use crate::fault_rules::FaultAction;
-use crate::fault_rules::effects::{Effects, ItemErrors, ItemKey, ResponseFault, error_message};
+use crate::fault_rules::effects::{Effects, ItemErrors, ItemKey, ResponseFault, error_message, rejection};
 use crate::fault_rules::errors::Timing;
 use crate::observation::FaultHit;
 use crate::output::Level;
 use crate::quota::throttle_millis;
-use crate::request::item_refusals::refuse_items;
-use crate::request::rejected_items::{RejectedItem, Rejection};
 use crate::request::{Answer, Context};
 use crate::selection::Subject;
 
@@ -33,6 +31,7 @@ use crate::selection::Subject;
 pub(super) fn fire(
     env: &mut Env,
     (image, broker): (&Image, Option<&Broker>),
+    row: &Row,
     conn: ConnId,
     ctx: &Context,
     body: &Body,
@@ -41,10 +40,11 @@ pub(super) fn fire(
         return None;
     }
     let request = request_info(env, conn, ctx, body);
-    let subjects = || with_listed_partitions(image, ctx, body, subjects(image, broker, ctx, body));
+    let subjects = || with_listed_partitions(row, image, ctx, body, subjects(row, image, broker, ctx, body));
     // The quorum answers fetches of the metadata log, and has no way to inject errors.
     let can_fail = ctx.listener == Listener::Broker || !matches!(body, Body::Fetch(_));
-    let effects = env.config.fault_rules.fire(&request, subjects, can_fail, env.now.mono);
+    let errors = if can_fail { row.errors } else { &[] };
+    let effects = env.config.fault_rules.fire(&request, subjects, errors, env.now.mono);
     for hit in &effects.hits {
         let api = kr_wire::api::row(ctx.api_key).map_or("request", |row| row.name);
         let client = env.conns.client(conn, &ctx.client_id);
@@ -60,12 +60,17 @@ pub(super) fn fire(
 /// must not see the request.
 pub(super) fn apply(
     env: &mut Env,
+    row: &Row,
     effects: Effects,
     conn: ConnId,
     ctx: &mut Context,
     body: &mut Body,
 ) -> Result<Vec<RejectedItem>, Answer> {
-    let fault = ResponseFault { delays: effects.delays(), errors: effects.errors.clone() };
+    let late_errors = match row.options.injection {
+        Injection::InListing(late_errors) => late_errors,
+        Injection::Split | Injection::ByHandler | Injection::AllOrNothing => ItemErrors::replace_results,
+    };
+    let fault = ResponseFault { delays: effects.delays(), errors: effects.errors.clone(), late_errors };
     ctx.throttle_time = ctx.throttle_time.max(effects.throttle_time());
     env.conns.set_fault(ctx.token, fault, ctx.throttle_time);
     env.mute(conn, effects.throttle_time());
@@ -78,13 +83,12 @@ pub(super) fn apply(
         return if hit.action == FaultAction::CloseAfter { Ok(Vec::new()) } else { Err(Answer::Nothing) };
     }
     if let Some(code) = effects.refusal {
-        return Err(refuse(ctx, body, code));
+        return Err(refuse(row, ctx, body, code));
     }
     match body {
-        Body::Message(request) if !matches!(**request, RequestKind::ShareFetch(_)) => {
-            reject_items(ctx, request, &effects.errors)
+        Body::Message(request) if !matches!(row.options.injection, Injection::ByHandler) => {
+            reject_items(row, ctx, request, &effects.errors)
         }
-        // The handlers of Produce and of the fetches look up the error of each partition.
         _ => {
             ctx.injected_errors = Some(Arc::new(effects.errors));
             Ok(Vec::new())
@@ -93,11 +97,15 @@ pub(super) fn apply(
 }
 
 /// Replaces the topics of a listing with the partitions that its response will contain.
-fn with_listed_partitions(image: &Image, ctx: &Context, body: &Body, named: Vec<Subject>) -> Vec<Subject> {
-    let lists_all = match body.message() {
-        Some(RequestKind::Metadata(r)) => r.topics.as_ref().is_none_or(|t| t.is_empty() && ctx.version == 0),
-        Some(RequestKind::DescribeTopicPartitions(r)) => r.topics.is_empty(),
-        _ => return named,
+fn with_listed_partitions(
+    row: &Row,
+    image: &Image,
+    ctx: &Context,
+    body: &Body,
+    named: Vec<Subject>,
+) -> Vec<Subject> {
+    let (Subjects::Listed(lists_all), Some(request)) = (row.options.subjects, body.message()) else {
+        return named;
     };
     let partitions = |topic: &Topic| -> Vec<Subject> {
         let name = TopicRef::Name(StrBytes::from_string(topic.name.to_string()));
@@ -110,7 +118,7 @@ fn with_listed_partitions(image: &Image, ctx: &Context, body: &Body, named: Vec<
             Some(topic) => partitions(topic),
             None => vec![subject],
         };
-    if lists_all && image.topic_count() > 0 {
+    if lists_all(request, ctx.version) && image.topic_count() > 0 {
         image.topics().flat_map(partitions).collect()
     } else {
         named.into_iter().flat_map(expand).collect()
@@ -118,9 +126,11 @@ fn with_listed_partitions(image: &Image, ctx: &Context, body: &Body, named: Vec<
 }
 
 /// Returns the answer that rejects a whole request.
-fn refuse(ctx: &Context, body: &Body, error: ErrorCode) -> Answer {
+fn refuse(row: &Row, ctx: &Context, body: &Body, error: ErrorCode) -> Answer {
     match body {
-        Body::Message(request) => refusal(request, error, ctx.version, &error_message(error)),
+        Body::Message(request) => {
+            row.options.denial.answer(request, error, ctx.version, &error_message(error))
+        }
         Body::Fetch(_) => {
             let throttle_time_ms = throttle_millis(ctx.throttle_time);
             let response: FetchResponse<Piece> =
@@ -133,54 +143,55 @@ fn refuse(ctx: &Context, body: &Body, error: ErrorCode) -> Answer {
 
 /// Removes and returns the items that fail before the work. A request that cannot be split is rejected as a whole.
 fn reject_items(
+    row: &Row,
     ctx: &Context,
     request: &mut RequestKind,
     errors: &ItemErrors,
 ) -> Result<Vec<RejectedItem>, Answer> {
-    let check = |key: ItemKey| match errors.of_item(&key, Timing::Before) {
-        Some(code) => Err(Rejection { code, message: error_message(code) }),
-        None => Ok(()),
-    };
+    let check = |code: Option<ErrorCode>| code.map(rejection).map_or(Ok(()), Err);
     let mut rejected = Vec::new();
     if let Some(code) = errors.first(Timing::Before, false) {
-        rejected = take_rejected(request, &|item| check(key_of(item)));
+        rejected = request.take_rejected(ctx.version, items::Level::Entries, &mut |path| {
+            check(errors.of_item(&path.last().map(entry_key).unwrap_or_default(), Timing::Before))
+        });
         if rejected.is_empty() {
-            // Old versions of FindCoordinator and OffsetFetch have one key instead of a list.
-            return Err(refusal(request, code, ctx.version, &error_message(code)));
+            // Old versions of some APIs have one key instead of a list.
+            return Err(row.options.denial.answer(request, code, ctx.version, &error_message(code)));
         }
     }
     if let Some(code) = errors.first(Timing::Before, true) {
-        if matches!(request, RequestKind::AddPartitionsToTxn(_)) {
-            return Err(refuse_added_partitions(request, code, errors));
+        if matches!(row.options.injection, Injection::AllOrNothing) {
+            let mut response = request.refuse_with_items(&code.into(), ctx.version);
+            response.replace_errors(&mut |path, _| {
+                Some(partition_error(errors, path).unwrap_or(ErrorCode::OPERATION_NOT_ATTEMPTED).into())
+            });
+            return Err(Answer::now(response));
         }
-        rejected.extend(take_rejected_partitions(request, &|group, topic, index| {
-            check(ItemKey { topic: Some(topic), partition: Some(index), id: group.map(str::to_owned) })
-        }));
+        let mut check = |path: &[Resource]| check(partition_error(errors, path));
+        rejected.extend(request.take_rejected(ctx.version, items::Level::Partitions, &mut check));
     }
     Ok(rejected)
 }
 
-fn key_of(item: Item<'_>) -> ItemKey {
-    match item {
-        Item::Topic(topic) => ItemKey { topic: Some(topic), ..ItemKey::default() },
-        Item::Group(id) | Item::TransactionalId(id) => {
-            ItemKey { id: Some(id.to_owned()), ..ItemKey::default() }
-        }
-        Item::Cluster | Item::Other => ItemKey::default(),
-    }
+fn entry_key(resource: &Resource) -> ItemKey {
+    let (topic, id) = match resource {
+        Resource::Topic(topic) => (Some(topic.to_ref()), None),
+        Resource::Group(id) | Resource::TransactionalId(id) => (None, Some(id)),
+        Resource::Config { kind, name } => match ConfigResource::from_wire(*kind) {
+            Some(ConfigResource::Topic) => (Some(TopicRef::Name(name.clone())), None),
+            Some(ConfigResource::Group) => (None, Some(name)),
+            Some(_) | None => (None, None),
+        },
+        Resource::AmbiguousTopic(_) | Resource::OtherCoordinatorKey | Resource::Partition(_) => (None, None),
+    };
+    ItemKey { topic, partition: None, id: id.map(|id| id.as_str().to_owned()) }
 }
 
-/// Rejects AddPartitionsToTxn. As in Kafka, no partition is added if one fails.
-fn refuse_added_partitions(request: &RequestKind, code: ErrorCode, errors: &ItemErrors) -> Answer {
-    let Some(ResponseKind::AddPartitionsToTxn(mut response)) = refuse_items(request, code, "") else {
-        unreachable!("the API has an error for each partition")
-    };
-    for topic in &mut response.results_by_topic_v3_and_below {
-        let name = TopicRef::Name(topic.name.0.clone());
-        for result in &mut topic.results_by_partition {
-            let own = errors.of_topic(&name, Some(result.partition_index), Timing::Before);
-            result.partition_error_code = own.unwrap_or(ErrorCode::OPERATION_NOT_ATTEMPTED).0;
-        }
-    }
-    Answer::now(response.into())
+/// Returns the error of a partition before the work. It can apply to the partition in every group, or in only one.
+fn partition_error(errors: &ItemErrors, path: &[Resource]) -> Option<ErrorCode> {
+    let [owners @ .., Resource::Topic(topic), Resource::Partition(index)] = path else { return None };
+    let key = ItemKey { topic: Some(topic.to_ref()), partition: Some(*index), id: None };
+    let in_group =
+        || errors.of_item(&ItemKey { id: entry_key(owners.last()?).id, ..key.clone() }, Timing::Before);
+    errors.of_item(&key, Timing::Before).or_else(in_group)
 }

@@ -13,13 +13,14 @@
 //! | `shares(f)` | `&mut ShareDriver, ctx, R` | uses share partitions or share coordinators |
 //! | `broker(f)` | `&mut BrokerDriver, ctx, R` | uses several parts of the broker |
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
-//! | `raft(f)` | `ctx, &RequestKind`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
+//! | `raft(f)` | `ctx, R`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
 //! | `voters(f)` | `&Image, &R` | like `raft`, for changes of the voters |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
 //! | `for_sender(f)` | `&mut Controller, &ClusterView, ctx, &R` | like `controller`, if the outcome depends on the sender |
-//! | `forward`, `forward(f)` | `&ClusterView, &mut RequestKind` | sent to the active controller, after `f` removed items |
+//! | `forward`, `forward(f)` | `&ClusterView, &R` | sent to the active controller, without the items that `f` rejects |
 //! | `envelope` | | contains a forwarded request |
 
+use kr_wire::items::Rejection;
 use kr_wire::message::RequestKind;
 
 use super::body::Body;
@@ -27,12 +28,11 @@ use crate::broker::driver::BrokerDriver;
 use crate::controller::Decide;
 use crate::env::Env;
 use crate::quorum::Quorum;
-use crate::request::rejected_items::RejectedItem;
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
-/// Function that removes the items of a request that must not be forwarded, and returns them.
-pub(super) type Precheck = fn(&ClusterView<'_>, &mut RequestKind) -> Vec<RejectedItem>;
+/// Function that accepts or rejects each item of a request before it is forwarded.
+pub(super) type Precheck = fn(&ClusterView<'_>, &RequestKind) -> Vec<Result<(), Rejection>>;
 
 /// Part of the node that serves a request, with the handler.
 #[derive(Clone, Copy)]
@@ -53,7 +53,7 @@ macro_rules! request {
     (@ $value:expr, $variant:path) => {
         match $value {
             $variant(request) => request,
-            _ => unreachable!("the body was decoded with the key of this row"),
+            _ => unreachable!("the message has the key of this row"),
         }
     };
 }
@@ -64,7 +64,9 @@ macro_rules! route {
     ($api:ident, none) => { None };
     ($api:ident, envelope) => { Some(Route::Envelope) };
     ($api:ident, forward) => { Some(Route::Forward(None)) };
-    ($api:ident, forward, $f:path) => { Some(Route::Forward(Some($f))) };
+    ($api:ident, forward, $f:path) => {
+        Some(Route::Forward(Some(|view, request| $f(view, request!(@ request, RequestKind::$api)))))
+    };
     ($api:ident, constant, $f:path) => { Some(Route::Node(|_, _, _, body| $f(&body.into_message()))) };
     ($api:ident, view, $f:path) => {
         Some(Route::Node(|env, quorum, ctx, body| $f(&quorum.view(env), ctx, &request!($api, body))))
@@ -81,7 +83,7 @@ macro_rules! route {
         Some(Route::Broker(|driver, ctx, body| $f(driver, ctx, request!($api, body))))
     };
     (Fetch, raft, $f:path) => { Some(Route::Raft(|view, ctx, body| $f(view, ctx, &request!(Fetch, body)))) };
-    ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, &body.into_message()))) };
+    ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, request!($api, body)))) };
     ($api:ident, voters, $f:path) => {
         Some(Route::Raft(|view, _, body| Ok($f(view.image, &request!($api, body)))))
     };

@@ -15,6 +15,7 @@ use crate::network::links::{CallTag, Purpose};
 use crate::output::Level;
 use crate::quorum::Quorum;
 use crate::quorum::driver::QuorumDriver;
+use crate::quota::Charge;
 use crate::quota::mutations::MutationQuota;
 use crate::request::{Answer, Context, Token, refusals};
 use crate::view::ClusterView;
@@ -31,6 +32,13 @@ const UNFINISHED: Offset = Offset(i64::MAX);
 pub(crate) type Decide =
     fn(&mut Controller, &RequestKind, Call, (&ClusterView<'_>, &Context)) -> Outcome<ResponseKind>;
 
+/// Method for a request, with the quota that its outcome is charged to.
+#[derive(Clone, Copy)]
+pub(crate) struct ControllerMethod {
+    pub(crate) decide: Decide,
+    pub(crate) charge: Charge,
+}
+
 /// Controller of a node, active or inactive.
 pub(crate) struct ControllerState {
     machine: Controller,
@@ -44,7 +52,7 @@ pub(crate) struct ControllerState {
     /// Records of the last outcome that are appended in the next turns.
     rest: VecDeque<MetadataRecord>,
     /// Requests that are handled after these records.
-    held: VecDeque<(Context, RequestKind, Decide)>,
+    held: VecDeque<(Context, RequestKind, ControllerMethod)>,
     /// Nodes whose connections were closed and that have not sent a heartbeat since then (profile `fast`).
     lost: BTreeSet<NodeId>,
 }
@@ -94,28 +102,33 @@ pub(crate) struct ControllerDriver<'a> {
 
 impl ControllerDriver<'_> {
     /// Handles a request that only the active controller can answer.
-    pub(crate) fn request(&mut self, ctx: &Context, request: RequestKind, decide: Decide) -> Answer {
+    pub(crate) fn request(
+        &mut self,
+        ctx: &Context,
+        request: RequestKind,
+        method: ControllerMethod,
+    ) -> Answer {
         if let RequestKind::BrokerHeartbeat(heartbeat) = &request {
             // If this connection closes, the broker is assumed to have failed.
             let broker = NodeId(heartbeat.broker_id.0);
             self.controller.lost.remove(&broker);
             self.env.conns.heartbeat_received(ctx.token, broker);
         }
-        self.decide_or_hold(ctx, request, decide)
+        self.decide_or_hold(ctx, request, method)
     }
 
-    fn decide_or_hold(&mut self, ctx: &Context, request: RequestKind, decide: Decide) -> Answer {
+    fn decide_or_hold(&mut self, ctx: &Context, request: RequestKind, method: ControllerMethod) -> Answer {
         if !self.controller.active {
             return not_controller(self.quorum, &request);
         }
         if self.controller.has_rest() {
-            self.controller.held.push_back((ctx.clone(), request, decide));
+            self.controller.held.push_back((ctx.clone(), request, method));
             return Answer::Later;
         }
         if let RequestKind::UpdateFeatures(_) = request {
             self.observe_quorum();
         }
-        let Outcome { records, response, atomic } = self.decide_within_quota(ctx, &request, decide);
+        let Outcome { records, response, atomic } = self.decide_within_quota(ctx, &request, method);
         let upgrades = self.controller.machine.take_quorum_upgrade();
         if !self.append_outcome(records, atomic) || upgrades && !self.upgrade_quorum() {
             return not_controller(self.quorum, &request);
@@ -148,12 +161,12 @@ impl ControllerDriver<'_> {
         &mut self,
         ctx: &Context,
         request: &RequestKind,
-        decide: Decide,
+        ControllerMethod { decide, charge }: ControllerMethod,
     ) -> Outcome<ResponseKind> {
         let mut call = self.controller_call(ctx.version);
         let view = &self.quorum.view(self.env);
         let (machine, quotas, now) = (&mut self.controller.machine, view.quotas, call.now.mono);
-        let Some(quota) = MutationQuota::of(quotas, ctx, request) else {
+        let Some(quota) = MutationQuota::of(quotas, ctx, charge) else {
             return decide(machine, request, call, (view, ctx));
         };
         call.budget = quota.budget(quotas, now);
@@ -185,9 +198,9 @@ impl ControllerDriver<'_> {
         let records: Vec<MetadataRecord> = self.controller.rest.drain(..count).collect();
         self.append_batch(&records);
         while !self.controller.has_rest()
-            && let Some((ctx, request, decide)) = self.controller.held.pop_front()
+            && let Some((ctx, request, method)) = self.controller.held.pop_front()
         {
-            let answer = self.decide_or_hold(&ctx, request, decide);
+            let answer = self.decide_or_hold(&ctx, request, method);
             self.env.answer(ctx.token, answer);
         }
     }

@@ -3,7 +3,6 @@
 //! The files of this folder add the methods that answer, throttle and observe requests. No method of [`Env`] calls a part.
 //! Anything that concerns another part is queued as a [`LocalEvent`], which the node handles in the same turn.
 
-mod late_errors;
 mod listeners;
 mod observing;
 pub(crate) mod responses;

@@ -8,7 +8,7 @@ use kr_wire::header;
 use kr_wire::message::{self, ResponseKind};
 use kr_wire::messages::EnvelopeResponse;
 
-use super::{Env, LocalEvent, late_errors};
+use super::{Env, LocalEvent};
 use crate::event::ConnId;
 use crate::fault_rules::effects::ResponseFault;
 use crate::fault_rules::held::DelayedResponse;
@@ -16,7 +16,7 @@ use crate::network::conns::{Origin, Pending};
 use crate::network::links::{CallReply, CallTag, Ended};
 use crate::observation::RequestOutcome;
 use crate::output::{Level, Output};
-use crate::request::{Answer, Token, refusals};
+use crate::request::{Answer, Token};
 
 impl Env {
     /// Sends an answer to the client of a request.
@@ -38,7 +38,7 @@ impl Env {
             Answer::Later => {}
             Answer::HangUp(reason) => match self.conns.take(token).map(|p| p.origin) {
                 Some(Origin::Conn { conn, .. }) => self.hang_up(conn, &reason),
-                Some(Origin::Envelope { outer }) => {
+                Some(Origin::Envelope { outer, .. }) => {
                     let response = failed_envelope(ErrorCode::INVALID_REQUEST);
                     self.respond(outer, response);
                 }
@@ -60,7 +60,7 @@ impl Env {
             origin => origin,
         };
         if let Some(fault) = &fault {
-            late_errors::apply(&fault.errors, &mut response);
+            (fault.late_errors)(&fault.errors, &mut response);
         }
         if let Origin::Conn { conn, position } = origin {
             self.throttle_response(conn, &quota, &mut response);
@@ -74,7 +74,7 @@ impl Env {
                 self.log(Level::Error, reason.clone());
                 return match origin {
                     Origin::Conn { conn, .. } => self.hang_up(conn, &reason),
-                    Origin::Envelope { outer } => {
+                    Origin::Envelope { outer, .. } => {
                         self.respond(outer, failed_envelope(ErrorCode::UNKNOWN_SERVER_ERROR));
                     }
                     Origin::Local { .. } | Origin::Remainder { .. } => {}
@@ -86,9 +86,11 @@ impl Env {
                 let frame = frame.into_iter().map(Piece::from).collect();
                 self.send_or_delay(conn, position, frame, fault);
             }
-            Origin::Envelope { outer } => {
-                let wrapped = wrapped(&response, &frame);
-                self.respond(outer, wrapped);
+            Origin::Envelope { outer, is_retried } => {
+                if is_retried && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER) {
+                    return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
+                }
+                self.respond(outer, wrapped(&frame));
             }
             Origin::Local { .. } | Origin::Remainder { .. } => unreachable!("these were answered above"),
         }
@@ -179,10 +181,7 @@ pub(crate) fn failed_envelope(code: ErrorCode) -> ResponseKind {
 }
 
 /// Wraps an inner response. `frame` contains four length bytes, then its header and body.
-fn wrapped(response: &ResponseKind, frame: &Frame) -> ResponseKind {
-    if refusals::code(response) == Some(ErrorCode::NOT_CONTROLLER) {
-        return failed_envelope(ErrorCode::NOT_CONTROLLER);
-    }
+fn wrapped(frame: &Frame) -> ResponseKind {
     let whole: Vec<u8> = frame.iter().flat_map(|piece| piece.iter().copied()).collect();
     let data = Bytes::from(whole).slice(LENGTH_BYTES..);
     ResponseKind::Envelope(EnvelopeResponse::default().with_response_data(Some(data)))

@@ -6,12 +6,11 @@
 use std::time::Duration;
 
 use kr_metadata::image::Image;
-use kr_wire::api::ApiKey;
-use kr_wire::message::ResponseKind;
+use kr_wire::message::{ResponseKind, update_throttle_time};
 
 use super::Env;
 use crate::event::{ConnId, Listener};
-use crate::quota::{QuotaKind, RequestQuota, throttle_field, throttle_millis};
+use crate::quota::{Charge, QuotaKind, RequestQuota, throttle_millis};
 use crate::request::Context;
 
 /// Estimated time for a request, and for each of its bytes. A node has no clock with which to measure it.
@@ -27,18 +26,28 @@ impl Env {
     }
 
     /// Charges a request of `size` bytes that has arrived, and mutes the connection if a quota is exceeded.
-    pub(crate) fn charge_request(&mut self, image: &Image, conn: ConnId, ctx: &mut Context, size: usize) {
+    pub(crate) fn charge_request(
+        &mut self,
+        image: &Image,
+        conn: ConnId,
+        ctx: &mut Context,
+        charge: Charge,
+        size: usize,
+    ) {
         if !self.quotas.prepare(image) || ctx.listener != Listener::Broker {
             return;
         }
-        let of_api =
-            |api: ApiKey, kind| (ctx.api_key == api as i16).then(|| self.quotas.of(ctx, kind)).flatten();
-        let produce = of_api(ApiKey::Produce, QuotaKind::Produce);
-        let share_fetch = of_api(ApiKey::ShareFetch, QuotaKind::Fetch).map(Box::new);
+        let (produce, for_response) = match charge {
+            Charge::RequestBytes => (self.quotas.of(ctx, QuotaKind::Produce), None),
+            Charge::ResponseBytes(size) => {
+                (None, self.quotas.of(ctx, QuotaKind::Fetch).map(|quota| Box::new((quota, size))))
+            }
+            Charge::Time | Charge::Mutations(_) => (None, None),
+        };
         let for_bytes = produce.map(|quota| self.quotas.record(&quota, size, self.now.mono));
         let throttle_time = for_bytes.max(self.charge_time(ctx, size)).unwrap_or_default();
         ctx.throttle_time = throttle_time;
-        self.conns.set_quota(ctx.token, RequestQuota { throttle_time, share_fetch });
+        self.conns.set_quota(ctx.token, RequestQuota { throttle_time, for_response });
         self.mute(conn, throttle_time);
     }
 
@@ -61,17 +70,15 @@ impl Env {
         quota: &RequestQuota,
         response: &mut ResponseKind,
     ) {
-        let for_bytes = match (&quota.share_fetch, &*response) {
-            (Some(quota), ResponseKind::ShareFetch(response)) => {
-                let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
-                let size = partitions.filter_map(|p| p.records.as_ref()).map(|records| records.len()).sum();
-                self.quotas.record(quota, size, self.now.mono)
-            }
-            _ => Duration::ZERO,
-        };
-        let Some(millis) = throttle_field(response) else { return };
-        let time = for_bytes.max(Duration::from_millis(u64::try_from(*millis).unwrap_or(0)));
-        *millis = throttle_millis(time.max(quota.throttle_time));
+        let for_bytes = quota
+            .for_response
+            .as_deref()
+            .map_or(Duration::ZERO, |(quota, size)| self.quotas.record(quota, size(response), self.now.mono));
+        let mut time = Duration::ZERO;
+        update_throttle_time(response, &mut |millis| {
+            time = for_bytes.max(Duration::from_millis(u64::try_from(millis).unwrap_or(0)));
+            throttle_millis(time.max(quota.throttle_time))
+        });
         self.mute(conn, time);
     }
 }

@@ -6,8 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::TopicId;
+use kr_wire::items::{Rejection, Resource, TopicKey};
+use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
@@ -75,7 +77,7 @@ pub(crate) struct ItemKey {
 
 impl ItemKey {
     /// Returns the item that contains a subject, or `None` if the scope is narrower than the subject.
-    pub(crate) fn of(subject: &Subject, scope: Scope, api_key: i16) -> Option<Self> {
+    pub(crate) fn of(subject: &Subject, scope: Scope) -> Option<Self> {
         let id =
             || subject.group.as_ref().or(subject.transactional_id.as_ref()).map(|id| id.as_str().to_owned());
         let topic = subject.topic.clone();
@@ -83,10 +85,8 @@ impl ItemKey {
             Scope::Request => Self::default(),
             Scope::Entry if topic.is_some() => Self { topic, ..Self::default() },
             Scope::Entry | Scope::Group => Self { id: id(), ..Self::default() },
-            Scope::Partition => {
-                let id = if api_key == ApiKey::OffsetFetch as i16 { id() } else { None };
-                Self { topic, partition: Some(subject.partition?), id }
-            }
+            Scope::Partition => Self { topic, partition: Some(subject.partition?), id: None },
+            Scope::GroupPartition => Self { topic, partition: Some(subject.partition?), id: id() },
         })
     }
 }
@@ -120,6 +120,25 @@ impl ItemErrors {
     ) -> Option<ErrorCode> {
         self.of_item(&ItemKey { topic: Some(topic.clone()), partition, id: None }, timing)
     }
+
+    /// Returns the error that replaces the result of a topic, or of one of its partitions. A result can have both the name
+    /// and the id, although the request had only one of them.
+    pub(crate) fn of_result(&self, topic: &TopicKey, partition: Option<i32>) -> Option<ErrorCode> {
+        let mut topics =
+            topic.name.clone().map(TopicRef::Name).into_iter().chain([TopicRef::Id(TopicId(topic.id))]);
+        topics.find_map(|topic| self.of_topic(&topic, partition, Timing::After))
+    }
+
+    /// Replaces results with the errors that occur after the work. Items that have failed anyway keep their own error.
+    pub(crate) fn replace_results(&self, response: &mut ResponseKind) {
+        response.replace_errors(&mut |path, own| match path {
+            [Resource::Topic(topic)] if own.is_ok() => self.of_result(topic, None).map(rejection),
+            [Resource::Topic(topic), Resource::Partition(index)] if own.is_ok() => {
+                self.of_result(topic, Some(*index)).map(rejection)
+            }
+            _ => None,
+        });
+    }
 }
 
 /// Returns the text of an injected error, for responses that have one.
@@ -127,10 +146,19 @@ pub(crate) fn error_message(code: ErrorCode) -> String {
     format!("{} (injected by a fault rule)", code.message())
 }
 
+/// Returns the rejection of an item with an injected error.
+pub(crate) fn rejection(code: ErrorCode) -> Rejection {
+    Rejection::new(code, &error_message(code))
+}
+
+/// Function that puts the errors that occur after the work into a response.
+pub(crate) type LateErrors = fn(&ItemErrors, &mut ResponseKind);
+
 /// Effects that apply when the response to a request is ready.
 #[derive(Clone, Debug)]
 pub(crate) struct ResponseFault {
     /// Ids of the rules that delay the response, with their delays.
     pub(crate) delays: Vec<(u64, Duration)>,
     pub(crate) errors: ItemErrors,
+    pub(crate) late_errors: LateErrors,
 }

@@ -6,7 +6,7 @@ use kr_wire::error_code::ErrorCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::errors::{ErrorName, injectable_errors, placement};
+use super::errors::ErrorName;
 use crate::selection::{Api, Selector, SelectorError};
 
 /// Rule that injects a fault into requests. Without a limit, it fires for every selected request until it is removed.
@@ -96,52 +96,10 @@ pub enum RuleError {
     Unknown(u64),
 }
 
-impl RuleError {
-    /// Returns advice for the user.
-    pub fn hint(&self) -> Option<String> {
-        let list = |names: Vec<&str>| (!names.is_empty()).then(|| names.join(", "));
-        Some(match self {
-            Self::Selector(error) => error.hint()?,
-            Self::NotReturned { api, .. } => {
-                match list(injectable_errors(*api).iter().map(|c| c.name()).collect()) {
-                    Some(errors) => format!("{api} can return {errors}"),
-                    None => {
-                        format!("no errors can be injected into {api}; use --delay, --silence or --close")
-                    }
-                }
-            }
-            Self::NeverReturned(code) => {
-                let apis = Api::all().filter(|api| placement(api.key(), *code).is_some());
-                match list(apis.map(Api::name).collect()) {
-                    Some(apis) => format!("it is an error of {apis}"),
-                    None => "add --api to see the errors that an API can return".to_owned(),
-                }
-            }
-            Self::TooMany(_) => "remove some with `kr dev fault remove`".to_owned(),
-            Self::Unknown(_) => "list the rules with `kr dev fault list`".to_owned(),
-        })
-    }
-}
-
 impl FaultRule {
     /// Creates a rule that fires until it is removed.
     pub fn new(selector: Selector, action: FaultAction) -> Self {
         Self { selector, action, times: None, skip: 0, chance: None, duration_ms: None }
-    }
-
-    /// Checks that the rule can fire for each of its APIs. Without APIs, an error applies to all that can return it.
-    ///
-    /// # Errors
-    /// Fails if an API never matches the selector or cannot return the error.
-    pub fn check(&self) -> Result<(), RuleError> {
-        self.selector.check()?;
-        let FaultAction::Error(ErrorName(code)) = self.action else { return Ok(()) };
-        let can_return = |api: &Api| placement(api.key(), code).is_some();
-        if let Some(api) = self.selector.apis.iter().find(|api| !can_return(api)) {
-            return Err(RuleError::NotReturned { api: *api, code });
-        }
-        let can_fire = Api::all().filter(can_return).any(|api| self.selector.check_api(api).is_ok());
-        if can_fire { Ok(()) } else { Err(RuleError::NeverReturned(code)) }
     }
 }
 
@@ -202,33 +160,7 @@ fn exact_duration(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kr_wire::api::ApiKey;
-
     use super::*;
-
-    fn error_rule(apis: &[ApiKey], code: ErrorCode) -> FaultRule {
-        let selector = Selector { apis: apis.iter().copied().map(Api).collect(), ..Selector::default() };
-        FaultRule::new(selector, FaultAction::Error(ErrorName(code)))
-    }
-
-    #[test]
-    fn error_that_an_api_cannot_return_is_refused_with_those_it_can() {
-        let error = error_rule(&[ApiKey::OffsetCommit, ApiKey::Produce], ErrorCode::NOT_COORDINATOR).check();
-        let error = error.expect_err("Produce has no coordinator");
-        assert_eq!(error.to_string(), "Produce cannot return NOT_COORDINATOR");
-        assert!(
-            error.hint().is_some_and(|hint| hint.contains("NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER"))
-        );
-        assert!(error_rule(&[ApiKey::Produce], ErrorCode::NONE).check().is_err());
-    }
-
-    #[test]
-    fn error_without_api_needs_one_selected_api_that_returns_it() {
-        let mut rule = error_rule(&[], ErrorCode::MESSAGE_TOO_LARGE);
-        assert_eq!(rule.check(), Ok(()));
-        rule.selector.groups.push("billing".to_owned());
-        assert_eq!(rule.check(), Err(RuleError::NeverReturned(ErrorCode::MESSAGE_TOO_LARGE)));
-    }
 
     #[test]
     fn rule_is_written_as_options() {

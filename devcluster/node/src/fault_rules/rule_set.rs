@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::effects::{Effects, Hit, ItemKey};
-use super::errors::{ErrorName, Scope, placement};
+use super::errors::{ErrorName, Injectable, Scope, placement};
 use super::rule::{Chance, FaultAction, FaultRule, RuleError};
 use crate::selection::{RequestInfo, Subject};
 
@@ -85,12 +85,8 @@ struct RuleEntry {
 }
 
 impl FaultRules {
-    /// Adds a rule. It applies to all requests that arrive from now on.
-    ///
-    /// # Errors
-    /// Fails like [`FaultRule::check`], or if there are too many active rules.
-    pub fn add(&self, rule: FaultRule, now: Mono) -> Result<RuleStatus, RuleError> {
-        rule.check()?;
+    /// Adds a rule that was checked. Fails if there are too many active rules.
+    pub(crate) fn insert(&self, rule: FaultRule, now: Mono) -> Result<RuleStatus, RuleError> {
         let mut list = self.lock();
         if list.entries.len() >= MAX_RULES {
             let ended = list.entries.iter().position(|entry| entry.state(now) != RuleState::Active);
@@ -149,12 +145,12 @@ impl FaultRules {
         self.shared.has_active.load(Ordering::Acquire)
     }
 
-    /// Fires the rules for a request and counts their hits. If `can_fail` is false, rules with errors are left out.
+    /// Fires the rules for a request and counts their hits. Rules with other errors than `errors` are left out.
     pub(crate) fn fire(
         &self,
         request: &RequestInfo<'_>,
         subjects: impl FnOnce() -> Vec<Subject>,
-        can_fail: bool,
+        errors: &[Injectable],
         now: Mono,
     ) -> Effects {
         let subjects = LazyCell::new(subjects);
@@ -162,9 +158,8 @@ impl FaultRules {
         let mut list = self.lock();
         for entry in list.entries.iter_mut().filter(|entry| entry.state(now) == RuleState::Active) {
             has_active = true;
-            let is_possible = can_fail || !matches!(entry.rule.action, FaultAction::Error(_));
-            if is_possible && entry.rule.selector.matches_request(request) {
-                entry.fire(request.api_key, &subjects, &mut effects);
+            if entry.rule.selector.matches_request(request) {
+                entry.fire(errors, &subjects, &mut effects);
             }
         }
         // Stored under the lock, so that it cannot overwrite the value of a later `add`.
@@ -203,7 +198,7 @@ impl RuleEntry {
     }
 
     /// Adds the action to the effects if a subject matches and earlier rules leave room for it.
-    fn fire(&mut self, api_key: i16, subjects: &[Subject], effects: &mut Effects) {
+    fn fire(&mut self, errors: &[Injectable], subjects: &[Subject], effects: &mut Effects) {
         let mut selected =
             subjects.iter().filter(|subject| self.rule.selector.matches_subject(subject)).peekable();
         if selected.peek().is_none() {
@@ -215,13 +210,13 @@ impl RuleEntry {
             FaultAction::Silence | FaultAction::CloseBefore | FaultAction::CloseAfter => {
                 is_untouched && self.draw()
             }
-            FaultAction::Error(ErrorName(code)) => match placement(api_key, code) {
+            FaultAction::Error(ErrorName(code)) => match placement(errors, code) {
                 Some((Scope::Request, _)) if is_untouched => {
                     effects.refusal = self.draw().then_some(code);
                     effects.refusal.is_some()
                 }
                 Some((scope, timing)) if scope != Scope::Request && !effects.is_decided() => {
-                    let keys = selected.filter_map(|subject| ItemKey::of(subject, scope, api_key));
+                    let keys = selected.filter_map(|subject| ItemKey::of(subject, scope));
                     let keys: Vec<ItemKey> = keys.filter(|key| !effects.errors.0.contains_key(key)).collect();
                     let fires = !keys.is_empty() && self.draw();
                     if fires {
@@ -254,6 +249,7 @@ mod tests {
     use kr_wire::topic_ref::TopicRef;
 
     use super::*;
+    use crate::fault_rules::errors::Timing;
     use crate::selection::{Selector, Source};
 
     const START: Mono = Mono(0);
@@ -276,7 +272,9 @@ mod tests {
             RequestInfo { node, api_key: 0, client_id: "app", user: "alice", source: Source::Client };
         let topic = Subject { topic: Some(TopicRef::Name("orders".into())), ..Subject::default() };
         let subjects = || [0, 1].map(|index| Subject { partition: Some(index), ..topic.clone() }).to_vec();
-        rules.fire(&request, subjects, true, now).hits.iter().map(|hit| hit.rule).collect()
+        let codes = &[ErrorCode::CORRUPT_MESSAGE, ErrorCode::NOT_ENOUGH_REPLICAS];
+        let errors = [Injectable { scope: Scope::Partition, timing: Timing::Before, codes }];
+        rules.fire(&request, subjects, &errors, now).hits.iter().map(|hit| hit.rule).collect()
     }
 
     #[test]

@@ -21,7 +21,7 @@ use crate::observation::{Counter, Observer};
 use crate::output::Output;
 use crate::quota::RequestQuota;
 use crate::request::endpoint::LocalEndpoint;
-use crate::request::rejected_items::ResponseChanges;
+use crate::request::response_changes::ResponseChanges;
 use crate::request::{Context, Sender, Token};
 
 /// Source of a request, which determines the recipient of the response.
@@ -30,7 +30,11 @@ pub(crate) enum Origin {
     /// Connection. `position` is the index of the request on this connection, starting at 0.
     Conn { conn: ConnId, position: u64 },
     /// Request inside an Envelope. The response is wrapped in the response to the outer request.
-    Envelope { outer: Token },
+    Envelope {
+        outer: Token,
+        /// True if the broker sends the request to the next controller after NOT_CONTROLLER.
+        is_retried: bool,
+    },
     /// Remainder of a request after some of its items were rejected, or a request whose response is filtered.
     Remainder { outer: Token, changes: Box<ResponseChanges> },
     /// This node itself, because it is both broker and active controller.

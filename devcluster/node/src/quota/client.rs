@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use kr_wire::message::ResponseKind;
+
 use super::meter::Rate;
 
 /// Resource that a quota limits.
@@ -28,6 +30,23 @@ impl QuotaKind {
     }
 }
 
+/// Quota that the requests of an API are charged to, in addition to their time.
+#[derive(Clone, Copy)]
+pub(crate) enum Charge {
+    /// Only the time is charged, or the handler charges the rest.
+    Time,
+    /// The size of the request counts as produced bytes.
+    RequestBytes,
+    /// The size of the records in the response counts as fetched bytes.
+    ResponseBytes(RecordBytes),
+    /// Created and deleted partitions count as mutations. The number is the first version of the API with the error
+    /// THROTTLING_QUOTA_EXCEEDED.
+    Mutations(i16),
+}
+
+/// Function that returns the size of the records in a response.
+pub(crate) type RecordBytes = fn(&ResponseKind) -> usize;
+
 /// Clients that share a meter. A name is `None` if the quota applies regardless of it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct MeterKey {
@@ -48,6 +67,6 @@ pub(crate) struct ClientQuota {
 pub(crate) struct RequestQuota {
     /// Throttle time from the charges on arrival.
     pub(crate) throttle_time: Duration,
-    /// Quota for the records in the response to ShareFetch.
-    pub(crate) share_fetch: Option<Box<ClientQuota>>,
+    /// Quota for the records in the response, with the function that measures them.
+    pub(crate) for_response: Option<Box<(ClientQuota, RecordBytes)>>,
 }

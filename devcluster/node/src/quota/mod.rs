@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_metadata::image::Image;
-use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;
 
 use self::client::MeterKey;
@@ -22,7 +21,7 @@ use self::meter::{Meter, Rate};
 use crate::config::Settings;
 use crate::config::window::Window;
 use crate::request::Context;
-pub(crate) use client::{ClientQuota, QuotaKind, RequestQuota};
+pub(crate) use client::{Charge, ClientQuota, QuotaKind, RequestQuota};
 pub(crate) use mutes::Mutes;
 
 /// Maximum number of meters. At the limit, the half that was idle for the longest time is dropped.
@@ -118,29 +117,4 @@ impl Quotas {
 /// Converts a throttle time for a response.
 pub(crate) fn throttle_millis(time: Duration) -> i32 {
     i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
-}
-
-/// Returns `throttle_time_ms` of a response to a client.
-pub(crate) fn throttle_field(response: &mut ResponseKind) -> Option<&mut i32> {
-    macro_rules! field_of {
-        ($($api:ident)*) => {
-            match response {
-                $(ResponseKind::$api(response) => Some(&mut response.throttle_time_ms),)*
-                _ => None,
-            }
-        };
-    }
-    field_of! {
-        AddOffsetsToTxn AddPartitionsToTxn AddRaftVoter AlterClientQuotas AlterConfigs AlterPartitionReassignments
-        AlterReplicaLogDirs AlterShareGroupOffsets AlterUserScramCredentials ApiVersions ConsumerGroupDescribe
-        ConsumerGroupHeartbeat CreateAcls CreateDelegationToken CreatePartitions CreateTopics DeleteAcls DeleteGroups
-        DeleteRecords DeleteShareGroupOffsets DeleteTopics DescribeAcls DescribeClientQuotas DescribeCluster
-        DescribeConfigs DescribeDelegationToken DescribeGroups DescribeLogDirs DescribeProducers
-        DescribeShareGroupOffsets DescribeTopicPartitions DescribeTransactions DescribeUserScramCredentials
-        ElectLeaders EndTxn ExpireDelegationToken FindCoordinator Heartbeat IncrementalAlterConfigs InitProducerId
-        JoinGroup LeaveGroup ListConfigResources ListGroups ListOffsets ListPartitionReassignments ListTransactions
-        Metadata OffsetCommit OffsetDelete OffsetFetch OffsetForLeaderEpoch RemoveRaftVoter RenewDelegationToken
-        ShareAcknowledge ShareFetch ShareGroupDescribe ShareGroupHeartbeat StreamsGroupDescribe StreamsGroupHeartbeat
-        SyncGroup TxnOffsetCommit UnregisterBroker UnregisterController UpdateFeatures
-    }
 }

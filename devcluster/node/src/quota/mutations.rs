@@ -6,11 +6,11 @@
 use kr_metadata::controller::{MutationBudget, Outcome};
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind};
+use kr_wire::message::{ResponseKind, update_throttle_time};
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Mono;
 
-use super::{ClientQuota, QuotaKind, Quotas, throttle_field, throttle_millis};
+use super::{Charge, ClientQuota, QuotaKind, Quotas, throttle_millis};
 use crate::request::Context;
 
 /// Mutation quota of one request.
@@ -18,18 +18,18 @@ pub(crate) struct MutationQuota {
     quota: ClientQuota,
     /// True if the version of the request has the error THROTTLING_QUOTA_EXCEEDED.
     is_strict: bool,
+    version: i16,
 }
 
 impl MutationQuota {
     /// Returns the quota for a request, if the request mutates partitions and its sender has one.
-    pub(crate) fn of(quotas: &Quotas, ctx: &Context, request: &RequestKind) -> Option<Self> {
-        let first_strict = match request {
-            RequestKind::CreateTopics(_) => 6,
-            RequestKind::DeleteTopics(_) => 5,
-            RequestKind::CreatePartitions(_) => 3,
-            _ => return None,
-        };
-        Some(Self { quota: quotas.of(ctx, QuotaKind::Mutations)?, is_strict: ctx.version >= first_strict })
+    pub(crate) fn of(quotas: &Quotas, ctx: &Context, charge: Charge) -> Option<Self> {
+        let Charge::Mutations(first_strict) = charge else { return None };
+        Some(Self {
+            quota: quotas.of(ctx, QuotaKind::Mutations)?,
+            is_strict: ctx.version >= first_strict,
+            version: ctx.version,
+        })
     }
 
     /// Returns the number of partitions after which the controller must reject topics.
@@ -54,20 +54,12 @@ impl MutationQuota {
             _ => 0,
         });
         let time = quotas.record(&self.quota, partitions.sum(), now);
-        if (!self.is_strict || has_rejected_topic(&outcome.response))
-            && let Some(millis) = throttle_field(&mut outcome.response)
-        {
-            *millis = throttle_millis(time);
+        let mut has_rejected_topic = false;
+        outcome
+            .response
+            .errors(self.version, |code| has_rejected_topic |= code == ErrorCode::THROTTLING_QUOTA_EXCEEDED);
+        if !self.is_strict || has_rejected_topic {
+            update_throttle_time(&mut outcome.response, &mut |_| throttle_millis(time));
         }
-    }
-}
-
-fn has_rejected_topic(response: &ResponseKind) -> bool {
-    const EXCEEDED: i16 = ErrorCode::THROTTLING_QUOTA_EXCEEDED.0;
-    match response {
-        ResponseKind::CreateTopics(r) => r.topics.iter().any(|topic| topic.error_code == EXCEEDED),
-        ResponseKind::DeleteTopics(r) => r.responses.iter().any(|topic| topic.error_code == EXCEEDED),
-        ResponseKind::CreatePartitions(r) => r.results.iter().any(|topic| topic.error_code == EXCEEDED),
-        _ => false,
     }
 }

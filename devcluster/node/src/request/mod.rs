@@ -1,9 +1,8 @@
 //! Request as the handlers get it, and the result of a handler.
 
 pub(crate) mod endpoint;
-pub(crate) mod item_refusals;
 pub(crate) mod refusals;
-pub(crate) mod rejected_items;
+pub(crate) mod response_changes;
 
 use std::net::IpAddr;
 use std::sync::Arc;

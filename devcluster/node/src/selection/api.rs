@@ -1,4 +1,4 @@
-//! API in a selector: its name, and the kinds of resources that its requests name.
+//! API in a selector, which is written as its name.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -6,10 +6,6 @@ use std::fmt;
 use kr_wire::api::{self, ApiKey, ApiRow};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
-
-macro_rules! is_one_of {
-    ($key:expr; $($api:ident)*) => { matches!($key, $(ApiKey::$api)|*) };
-}
 
 /// API of Kafka's protocol. It is written as its name, such as `OffsetCommit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,50 +36,6 @@ impl Api {
 
     fn row(self) -> &'static ApiRow {
         api::row(self.key()).expect("every key has a row")
-    }
-
-    /// Returns true if no client sends requests of the API.
-    pub(super) fn is_between_nodes(self) -> bool {
-        is_one_of!(self.0;
-            AllocateProducerIds AlterPartition AssignReplicasToDirs BeginQuorumEpoch BrokerHeartbeat BrokerRegistration
-            ControllerRegistration DeleteShareGroupState EndQuorumEpoch Envelope InitializeShareGroupState
-            ReadShareGroupState ReadShareGroupStateSummary UpdateRaftVoter Vote WriteShareGroupState)
-    }
-
-    /// Returns true if requests name partitions.
-    pub(super) fn names_partitions(self) -> bool {
-        is_one_of!(self.0;
-            AddPartitionsToTxn AlterPartition AlterPartitionReassignments AlterReplicaLogDirs AlterShareGroupOffsets
-            DeleteRecords DeleteShareGroupState DescribeLogDirs DescribeProducers DescribeShareGroupOffsets
-            DescribeTopicPartitions ElectLeaders Fetch InitializeShareGroupState ListOffsets ListPartitionReassignments
-            Metadata OffsetCommit OffsetDelete OffsetFetch OffsetForLeaderEpoch Produce ReadShareGroupState
-            ReadShareGroupStateSummary ShareAcknowledge ShareFetch TxnOffsetCommit WriteShareGroupState WriteTxnMarkers)
-    }
-
-    /// Returns true if requests name topics.
-    pub(super) fn names_topics(self) -> bool {
-        self.names_partitions()
-            || is_one_of!(self.0;
-                AlterConfigs CreatePartitions CreateTopics DeleteShareGroupOffsets DeleteTopics DescribeConfigs
-                IncrementalAlterConfigs)
-    }
-
-    /// Returns true if requests name groups.
-    pub(super) fn names_groups(self) -> bool {
-        is_one_of!(self.0;
-            AddOffsetsToTxn AlterConfigs AlterShareGroupOffsets ConsumerGroupDescribe ConsumerGroupHeartbeat DeleteGroups
-            DeleteShareGroupOffsets DeleteShareGroupState DescribeConfigs DescribeGroups DescribeShareGroupOffsets
-            FindCoordinator Heartbeat IncrementalAlterConfigs InitializeShareGroupState JoinGroup LeaveGroup OffsetCommit
-            OffsetDelete OffsetFetch ReadShareGroupState ReadShareGroupStateSummary ShareAcknowledge ShareFetch
-            ShareGroupDescribe ShareGroupHeartbeat StreamsGroupDescribe StreamsGroupHeartbeat SyncGroup TxnOffsetCommit
-            WriteShareGroupState)
-    }
-
-    /// Returns true if requests name transactional ids.
-    pub(super) fn names_transactional_ids(self) -> bool {
-        is_one_of!(self.0;
-            AddOffsetsToTxn AddPartitionsToTxn DescribeTransactions EndTxn FindCoordinator InitProducerId Produce
-            TxnOffsetCommit)
     }
 }
 

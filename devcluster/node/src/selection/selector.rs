@@ -3,7 +3,6 @@
 use std::fmt;
 
 use kr_text::{shell, wildcard};
-use kr_wire::api::ApiKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -90,34 +89,6 @@ impl Selector {
             && has_name(&self.groups, subject.group.as_deref())
             && has_name(&self.transactional_ids, subject.transactional_id.as_deref())
     }
-
-    /// Checks that requests of each API in the selector can match.
-    ///
-    /// # Errors
-    /// Fails with the first API whose requests never match.
-    pub fn check(&self) -> Result<(), SelectorError> {
-        self.apis.iter().try_for_each(|api| self.check_api(*api))
-    }
-
-    /// Checks that requests of an API can match the other conditions.
-    pub(crate) fn check_api(&self, api: Api) -> Result<(), SelectorError> {
-        if matches!(api.0, ApiKey::SaslHandshake | ApiKey::SaslAuthenticate) {
-            return Err(SelectorError::Login(api));
-        }
-        if api.is_between_nodes() && !self.from.contains(&Source::Node) {
-            return Err(SelectorError::BetweenNodes(api));
-        }
-        let resources = [
-            ("topic", self.topics.is_empty() || api.names_topics()),
-            ("partition", self.partitions.is_empty() || api.names_partitions()),
-            ("group", self.groups.is_empty() || api.names_groups()),
-            ("transactional id", self.transactional_ids.is_empty() || api.names_transactional_ids()),
-        ];
-        match resources.into_iter().find(|(_, can_match)| !can_match) {
-            Some((resource, _)) => Err(SelectorError::NotNamed { api, resource }),
-            None => Ok(()),
-        }
-    }
 }
 
 fn has_number(wanted: &[i32], number: Option<i32>) -> bool {
@@ -156,6 +127,8 @@ impl fmt::Display for Selector {
 
 #[cfg(test)]
 mod tests {
+    use kr_wire::api::ApiKey;
+
     use super::*;
 
     const REQUEST: RequestInfo<'_> =
@@ -207,18 +180,6 @@ mod tests {
         let group = Subject { group: Some("billing".into()), ..Subject::default() };
         assert!(!selector.matches_subject(&group));
         assert!(selector.matches_subject(&Subject { topic_name: Some("orders".into()), ..group }));
-    }
-
-    #[test]
-    fn selector_that_cannot_match_an_api_is_refused() {
-        let check = |api: ApiKey| {
-            let selector =
-                Selector { apis: vec![api.into()], groups: names(&["billing"]), ..Selector::default() };
-            selector.check().map_err(|error| error.to_string())
-        };
-        assert_eq!(check(ApiKey::OffsetCommit), Ok(()));
-        assert_eq!(check(ApiKey::Fetch), Err("Fetch requests name no group".to_owned()));
-        assert_eq!(check(ApiKey::Vote), Err("only nodes send Vote requests".to_owned()));
     }
 
     #[test]

@@ -9,11 +9,11 @@
 use kr_metadata::configs::{Scope, validate_broker_change};
 use kr_metadata::image::ResourceType;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::RequestKind;
+use kr_wire::items::Rejection;
 use kr_wire::messages::incremental_alter_configs_request::AlterableConfig;
+use kr_wire::messages::{AlterConfigsRequest, IncrementalAlterConfigsRequest};
 
 use crate::network::login::rules::check_change;
-use crate::request::rejected_items::{RejectedItem, Rejection, split};
 use crate::view::ClusterView;
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
@@ -22,40 +22,44 @@ const SET: i8 = 0;
 /// Function that checks the changes of this broker's configs against its listeners.
 type ListenerCheck<'a> = &'a dyn Fn(&[(&str, Option<&str>)]) -> Result<(), String>;
 
-/// Removes and returns the resources that must not be forwarded.
-pub(crate) fn take_refused(view: &ClusterView<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
-    take_invalid(&view.configs(), &|changes| check_change(view, changes), request)
+/// Accepts or rejects each resource of AlterConfigs.
+pub(crate) fn check_whole(
+    view: &ClusterView<'_>,
+    request: &AlterConfigsRequest,
+) -> Vec<Result<(), Rejection>> {
+    let decisions = request.resources.iter().map(|r| {
+        let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref()));
+        let listeners: ListenerCheck<'_> = &|changes| check_change(view, changes);
+        check(&view.configs(), listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
+    });
+    decisions.collect()
 }
 
-/// Removes and returns the invalid resources. `scope` contains the configs as seen by this broker.
-fn take_invalid(
+/// Accepts or rejects each resource of IncrementalAlterConfigs.
+pub(crate) fn check_incremental(
+    view: &ClusterView<'_>,
+    request: &IncrementalAlterConfigsRequest,
+) -> Vec<Result<(), Rejection>> {
+    check_increments(&view.configs(), &|changes| check_change(view, changes), request)
+}
+
+/// `scope` contains the configs as seen by this broker.
+fn check_increments(
     scope: &Scope<'_>,
     listeners: ListenerCheck<'_>,
-    request: &mut RequestKind,
-) -> Vec<RejectedItem> {
-    let invalid = |message| Rejection { code: ErrorCode::INVALID_REQUEST, message };
-    match request {
-        RequestKind::AlterConfigs(request) => split(
-            request,
-            |request| &mut request.resources,
-            |r| {
-                let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref()));
-                check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
-            },
-        ),
-        RequestKind::IncrementalAlterConfigs(request) => split(
-            request,
-            |request| &mut request.resources,
-            |r| {
-                // Only the controller knows the result of appending or subtracting values.
-                let value = |c: &AlterableConfig| c.config_operation == SET;
-                let changes =
-                    r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| value(c))));
-                check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
-            },
-        ),
-        _ => Vec::new(),
-    }
+    request: &IncrementalAlterConfigsRequest,
+) -> Vec<Result<(), Rejection>> {
+    let decisions = request.resources.iter().map(|r| {
+        // Only the controller knows the result of appending or subtracting values.
+        let is_set = |c: &AlterableConfig| c.config_operation == SET;
+        let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| is_set(c))));
+        check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
+    });
+    decisions.collect()
+}
+
+fn invalid(message: String) -> Rejection {
+    Rejection::new(ErrorCode::INVALID_REQUEST, &message)
 }
 
 /// Checks the changes of one resource: the names of configs with their new values.
@@ -87,13 +91,10 @@ mod tests {
 
     use kr_metadata::image::Configs;
     use kr_wire::ids::NodeId;
-    use kr_wire::message::{ResponseKind, StrBytes};
+    use kr_wire::message::StrBytes;
     use kr_wire::messages::incremental_alter_configs_request::AlterConfigsResource;
-    use kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse as IncrementalResult;
-    use kr_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 
     use super::*;
-    use crate::request::rejected_items::with_rejected;
 
     const NODE: NodeId = NodeId(2);
     const DELETE: i8 = 1;
@@ -121,20 +122,11 @@ mod tests {
         let request = IncrementalAlterConfigsRequest::default().with_resources(resources);
         let (configs, static_config) = (Configs::default(), BTreeMap::new());
         let scope = Scope { configs: &configs, node: NODE, static_config: &static_config };
-        let mut request = RequestKind::IncrementalAlterConfigs(request);
-        let refused = take_invalid(&scope, &|_| Ok(()), &mut request);
-        let RequestKind::IncrementalAlterConfigs(request) = request else { unreachable!() };
-        let accepted = request.resources.iter().map(|_| IncrementalResult::default()).collect();
-        let response = IncrementalAlterConfigsResponse::default().with_responses(accepted);
-        if refused.is_empty() {
-            return None;
-        }
-        match with_rejected(response.into(), refused) {
-            ResponseKind::IncrementalAlterConfigs(r) => {
-                Some(r.responses.iter().map(|r| ErrorCode(r.error_code)).collect())
-            }
-            other => panic!("unexpected {other:?}"),
-        }
+        let decisions = check_increments(&scope, &|_| Ok(()), &request);
+        let codes = decisions
+            .iter()
+            .map(|decision| decision.as_ref().map_or_else(|why| why.code, |()| ErrorCode::NONE));
+        decisions.iter().any(Result::is_err).then(|| codes.collect())
     }
 
     #[test]

@@ -10,7 +10,7 @@
 use kr_kafka::features::KRAFT_VERSION;
 use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{ResponseKind, StrBytes};
+use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use kr_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 
@@ -98,12 +98,16 @@ fn check(config: &NodeConfig, ctx: &Context, request: &ApiVersionsRequest) -> Re
 }
 
 /// Builds the response to an unsupported version. It is encoded in version 0.
-pub(crate) fn unsupported_version(row: &ApiRow) -> ResponseKind {
+/// Returns `None` for all other APIs, which have no such response.
+pub(crate) fn unsupported_version(row: &ApiRow) -> Option<ResponseKind> {
+    if row.key != ApiKey::ApiVersions as i16 {
+        return None;
+    }
     let own = ApiVersion::default().with_api_key(row.key).with_min_version(row.min).with_max_version(row.max);
     let response = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UNSUPPORTED_VERSION.0)
         .with_api_keys(vec![own]);
-    ResponseKind::ApiVersions(response)
+    Some(ResponseKind::ApiVersions(response))
 }
 
 fn api_keys(listener: Listener) -> Vec<ApiVersion> {
@@ -127,6 +131,12 @@ fn is_software(text: &StrBytes) -> bool {
         }
         _ => false,
     }
+}
+
+/// Returns the name of the client library, which can be empty. Returns `None` for requests of other APIs.
+pub(crate) fn software_name(request: &RequestKind) -> Option<&str> {
+    let RequestKind::ApiVersions(request) = request else { return None };
+    Some(request.client_software_name.as_str())
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use kr_kafka::topic_name;
 use kr_metadata::image::{Image, Partition, Topic};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::items::TopicKey;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition as PartitionAnswer,
@@ -20,7 +21,8 @@ use kr_wire::messages::{
     BrokerId, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse, TopicName,
 };
 
-use super::metadata::{broker_ids, offline_replicas, reachable_leader, topic_name_of};
+use super::metadata::{broker_ids, inject_into_topics, offline_replicas, reachable_leader, topic_name_of};
+use crate::fault_rules::effects::ItemErrors;
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -137,6 +139,16 @@ fn partition(image: &Image, index: PartitionId, partition: &Partition) -> Partit
         .with_eligible_leader_replicas(Some(broker_ids(&partition.elr)))
         .with_last_known_elr(Some(broker_ids(&partition.last_known_elr)))
         .with_offline_replicas(offline_replicas(image, partition))
+}
+
+/// Returns true if a request asks for all topics.
+pub(crate) fn lists_all(request: &DescribeTopicPartitionsRequest, _version: i16) -> bool {
+    request.topics.is_empty()
+}
+
+/// Puts the errors of fault rules into a response.
+pub(crate) fn inject_errors(errors: &ItemErrors, response: &mut DescribeTopicPartitionsResponse) {
+    inject_into_topics!(errors, response.topics);
 }
 
 #[cfg(test)]

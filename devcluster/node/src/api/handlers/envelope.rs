@@ -14,9 +14,9 @@ use kr_wire::api;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{self, RequestKind};
-use kr_wire::messages::EnvelopeRequest;
 
 use crate::access::principal::Principal;
+use crate::api::row::Forwarding;
 use crate::api::table;
 use crate::event::Listener;
 use crate::network::conns::{Conns, Origin};
@@ -27,8 +27,9 @@ pub(crate) fn open(
     is_active_controller: bool,
     conns: &mut Conns,
     ctx: &Context,
-    request: &EnvelopeRequest,
+    request: &RequestKind,
 ) -> Result<(Context, RequestKind), ErrorCode> {
+    let RequestKind::Envelope(request) = request else { return Err(ErrorCode::INVALID_REQUEST) };
     if !is_active_controller {
         return Err(ErrorCode::NOT_CONTROLLER);
     }
@@ -44,17 +45,20 @@ pub(crate) fn open(
     let Ok((header, length)) = RequestHeader::decode(data) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
-    let row = api::row(header.api_key)
-        .filter(|row| row.forwardable && table::serves(row.key, Listener::Controller));
-    let Some(row) = row else { return Err(ErrorCode::INVALID_REQUEST) };
-    if !row.has_version(header.api_version) {
+    let api = api::row(header.api_key).filter(|api| api.forwardable);
+    let Some((api, row)) = api.zip(table::find_on(header.api_key, Listener::Controller)) else {
+        return Err(ErrorCode::INVALID_REQUEST);
+    };
+    if !api.has_version(header.api_version) {
         return Err(ErrorCode::UNSUPPORTED_VERSION);
     }
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
     let sender = Sender { listener: Listener::Controller, client, local: ctx.local.clone(), principal };
-    Ok((conns.register(Origin::Envelope { outer: ctx.token }, header, sender), inner))
+    let origin =
+        Origin::Envelope { outer: ctx.token, is_retried: row.options.forwarding == Forwarding::Retried };
+    Ok((conns.register(origin, header, sender), inner))
 }
 
 fn address(bytes: &Bytes) -> Option<IpAddr> {

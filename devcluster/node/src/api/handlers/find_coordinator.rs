@@ -7,6 +7,7 @@
 //! kips: 98, 699, 890, 932
 //! left out: nothing
 
+use kr_kafka::acl::AclOperation::Describe;
 use kr_kafka::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -14,6 +15,7 @@ use kr_wire::messages::find_coordinator_response::Coordinator;
 use kr_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse};
 use kr_wire::share_records::SharePartitionKey;
 
+use crate::api::access::{Decision, Review, Rule};
 use crate::broker::auto_create::AutoCreate;
 use crate::network::advertised::{self, Advertised};
 use crate::request::{Answer, Context};
@@ -25,6 +27,11 @@ const FIRST_BATCHED: i16 = 4;
 const FIRST_WITH_MESSAGE: i16 = 1;
 /// First version that finds share coordinators.
 const FIRST_WITH_SHARE: i16 = 6;
+
+/// Types of keys.
+const GROUP_KEY: i8 = 0;
+const TRANSACTION_KEY: i8 = 1;
+const SHARE_KEY: i8 = 2;
 
 /// Handles FindCoordinator.
 pub(crate) fn handle(
@@ -55,6 +62,28 @@ pub(crate) fn handle(
             .with_port(-1),
     };
     Answer::now(ResponseKind::FindCoordinator(response))
+}
+
+/// Requires Describe on each group or transactional id. Only brokers look for share coordinators.
+pub(in crate::api) fn authorize(review: &Review<'_>, request: &FindCoordinatorRequest) -> Decision {
+    Ok(match request.key_type {
+        SHARE_KEY if review.version >= FIRST_WITH_SHARE => &[Rule::OnlyBrokers],
+        _ if review.version >= FIRST_BATCHED => &[Rule::OnEach(Describe)],
+        GROUP_KEY => &[Rule::OnGroup(Describe)],
+        TRANSACTION_KEY => &[Rule::OnTransaction(Describe)],
+        // The handler rejects the type without looking at the key.
+        _ => &[],
+    })
+}
+
+/// Rejects a request of a version with a single key.
+pub(crate) fn deny(_: &FindCoordinatorRequest, code: ErrorCode, version: i16) -> Option<ResponseKind> {
+    let response = FindCoordinatorResponse::default()
+        .with_error_code(code.0)
+        .with_error_message(Some(code.message().into()))
+        .with_node_id(BrokerId(-1))
+        .with_port(-1);
+    (version < FIRST_BATCHED).then(|| response.into())
 }
 
 fn batched(key: &StrBytes, found: Result<Advertised, Failure>) -> Coordinator {
@@ -93,16 +122,18 @@ impl Failure {
 /// Returns the topic whose partition leaders are the coordinators for this type of key, and the key to be hashed.
 fn topic_of(key_type: i8, key: &str, version: i16) -> Result<(&'static str, String), Failure> {
     match key_type {
-        0 => Ok((CONSUMER_OFFSETS, key.to_owned())),
-        1 => Ok((TRANSACTION_STATE, key.to_owned())),
-        2 if version >= FIRST_WITH_SHARE => match SharePartitionKey::parse(key) {
+        GROUP_KEY => Ok((CONSUMER_OFFSETS, key.to_owned())),
+        TRANSACTION_KEY => Ok((TRANSACTION_STATE, key.to_owned())),
+        SHARE_KEY if version >= FIRST_WITH_SHARE => match SharePartitionKey::parse(key) {
             Some(key) => Ok((SHARE_GROUP_STATE, key.to_string())),
             None => Err(Failure::new(
                 ErrorCode::INVALID_REQUEST,
                 "the key is not in the form group:topic-id:partition",
             )),
         },
-        2 => Err(Failure::new(ErrorCode::INVALID_REQUEST, "share coordinators are found from version 6 on")),
+        SHARE_KEY => {
+            Err(Failure::new(ErrorCode::INVALID_REQUEST, "share coordinators are found from version 6 on"))
+        }
         _ => Err(Failure::new(ErrorCode::INVALID_REQUEST, "the key type is unknown")),
     }
 }

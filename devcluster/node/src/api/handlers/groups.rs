@@ -8,18 +8,25 @@
 //! kips: 62, 98, 134, 345, 394, 447, 496, 518, 709, 800, 814, 848, 1082, 1099
 //! left out: nothing
 
-use kr_coordinator::{GroupRequest, split_offset_fetch};
+use kr_coordinator::{GroupRequest, GroupResponse, join_offset_fetch, split_offset_fetch};
+use kr_kafka::acl::AclOperation::Describe;
+use kr_kafka::acl::ResourceType;
 use kr_kafka::features::GROUP_VERSION;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::{
-    ConsumerGroupDescribeRequest, ConsumerGroupHeartbeatRequest, DeleteGroupsRequest, DescribeGroupsRequest,
-    HeartbeatRequest, JoinGroupRequest, LeaveGroupRequest, ListGroupsRequest, OffsetCommitRequest,
-    OffsetCommitResponse, OffsetDeleteRequest, OffsetFetchRequest, SyncGroupRequest,
+    ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, ConsumerGroupHeartbeatRequest,
+    DeleteGroupsRequest, DescribeGroupsRequest, HeartbeatRequest, JoinGroupRequest, LeaveGroupRequest,
+    ListGroupsRequest, ListGroupsResponse, OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest,
+    OffsetFetchRequest, OffsetFetchResponse, SyncGroupRequest,
 };
 
+use crate::access::Access;
+use crate::api::access::{Decision, Review, hide_group, require_subscription};
 use crate::broker::group::GroupDriver;
-use crate::broker::group::offset_topics::{FIRST_BY_ID, known_commits, known_deletes, known_fetches};
+use crate::broker::group::offsets::{
+    FIRST_BY_ID, RefusedOffsets, known_commits, known_deletes, known_fetches,
+};
 use crate::broker::group::responses::GroupApi;
 use crate::request::{Answer, Context, refusals};
 
@@ -49,7 +56,7 @@ pub(crate) fn leave(driver: &mut GroupDriver<'_>, ctx: &Context, request: LeaveG
 
 /// Handles ListGroups.
 pub(crate) fn list(driver: &mut GroupDriver<'_>, ctx: &Context, request: ListGroupsRequest) -> Answer {
-    driver.list_groups(ctx, &request)
+    driver.ask_all_group_coordinators(ctx, GroupApi::List, &|| GroupRequest::List(request.clone()))
 }
 
 /// Handles DescribeGroups.
@@ -105,7 +112,7 @@ pub(crate) fn commit_offsets(
         let response = OffsetCommitResponse::default().with_topics(refused);
         return Answer::now(ResponseKind::OffsetCommit(response));
     }
-    let api = GroupApi::Commit { refused, is_transactional: false };
+    let api = GroupApi::Offsets(RefusedOffsets::Commit { refused, is_transactional: false });
     driver.ask_group_coordinators(ctx, api, vec![GroupRequest::OffsetCommit(known)])
 }
 
@@ -119,7 +126,7 @@ pub(crate) fn fetch_offsets(
     let mut groups = split_offset_fetch(request, ctx.version);
     let refused = groups.iter_mut().map(|group| known_fetches(image, group, ctx.version)).collect();
     let requests = groups.into_iter().map(|group| GroupRequest::OffsetFetch { group, require_stable });
-    driver.ask_group_coordinators(ctx, GroupApi::OffsetFetch(refused), requests.collect())
+    driver.ask_group_coordinators(ctx, GroupApi::Offsets(RefusedOffsets::Fetch(refused)), requests.collect())
 }
 
 /// Handles OffsetDelete.
@@ -130,7 +137,54 @@ pub(crate) fn delete_offsets(
 ) -> Answer {
     let (known, refused) = known_deletes(driver.quorum.image(), request);
     let requests = vec![GroupRequest::OffsetDelete(known)];
-    driver.ask_group_coordinators(ctx, GroupApi::OffsetDelete(refused), requests)
+    driver.ask_group_coordinators(ctx, GroupApi::Offsets(RefusedOffsets::Delete(refused)), requests)
+}
+
+/// Requires Describe on the topics that a member subscribes to by name.
+pub(in crate::api) fn authorize_subscription(
+    review: &Review<'_>,
+    request: &ConsumerGroupHeartbeatRequest,
+) -> Decision {
+    require_subscription(
+        review,
+        &mut request.subscribed_topic_names.iter().flatten().map(|name| name.as_str()),
+    )
+}
+
+/// Hides the consumer groups that use a topic that the sender may not describe.
+pub(crate) fn hide_descriptions(access: &Access<'_>, response: &mut ConsumerGroupDescribeResponse) {
+    for group in &mut response.groups {
+        let assignments =
+            group.members.iter().flat_map(|member| [&member.assignment, &member.target_assignment]);
+        let topics = assignments.flat_map(|assignment| &assignment.topic_partitions);
+        hide_group!(access, group, topics.map(|topic| &topic.topic_name));
+    }
+}
+
+/// Removes the groups that are not listed for the sender.
+pub(crate) fn hide_groups(access: &Access<'_>, response: &mut ListGroupsResponse) {
+    if !access.has_wider_right(Describe) {
+        response.groups.retain(|group| access.lists(ResourceType::Group, &group.group_id));
+    }
+}
+
+/// Removes the offsets of topics that the sender may not describe.
+pub(crate) fn hide_offsets(access: &Access<'_>, response: &mut OffsetFetchResponse) {
+    let is_visible = |name: &str| access.allows(Describe, ResourceType::Topic, name);
+    response.topics.retain(|topic| is_visible(&topic.name));
+    response.groups.iter_mut().for_each(|group| group.topics.retain(|topic| is_visible(&topic.name)));
+}
+
+/// Rejects an OffsetFetch of a version with a single group.
+pub(crate) fn deny_offsets(
+    request: &OffsetFetchRequest,
+    code: ErrorCode,
+    version: i16,
+) -> Option<ResponseKind> {
+    let group = split_offset_fetch(request.clone(), version).pop()?;
+    let request = GroupRequest::OffsetFetch { group, require_stable: false };
+    let GroupResponse::OffsetFetch(group) = request.refuse(code, version) else { return None };
+    Some(join_offset_fetch(vec![group], version).into())
 }
 
 fn is_disabled(driver: &GroupDriver<'_>) -> bool {

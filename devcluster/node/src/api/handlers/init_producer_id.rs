@@ -8,10 +8,13 @@
 //! left out: two-phase commit (KIP-939)
 
 use kr_coordinator::{InitProducer, Producer};
+use kr_kafka::acl::AclOperation::{IdempotentWrite, Write};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
+use kr_wire::message::ResponseKind;
 use kr_wire::messages::InitProducerIdRequest;
 
+use crate::api::access::{Decision, Review, Rule};
 use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::init_refused;
 use crate::request::{Answer, Context};
@@ -26,6 +29,20 @@ pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: InitPro
     let transactional_id = transactional_id.to_string();
     let request = InitProducer { transactional_id, timeout_ms: request.transaction_timeout_ms, expected };
     driver.transactional_producer_id(ctx, request)
+}
+
+/// Requires Write on the transactional id. Without one, requires Write on any topic or IdempotentWrite on the cluster.
+pub(in crate::api) fn authorize(review: &Review<'_>, request: &InitProducerIdRequest) -> Decision {
+    Ok(match request.transactional_id {
+        Some(_) => &[Rule::OnTransaction(Write)],
+        None if review.access.allows_on_some_topic(Write) => &[],
+        None => &[Rule::OnCluster(IdempotentWrite)],
+    })
+}
+
+/// Rejects a request.
+pub(crate) fn deny(_: &InitProducerIdRequest, code: ErrorCode, _version: i16) -> Option<ResponseKind> {
+    Some(init_refused(code))
 }
 
 /// Returns the current producer if the request recovers from an error. Id and epoch must be both set or both absent.

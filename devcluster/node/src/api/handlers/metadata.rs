@@ -14,6 +14,7 @@ use kr_kafka::topic_name;
 use kr_metadata::image::{Image, Partition, Topic};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
+use kr_wire::items::TopicKey;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::metadata_request::MetadataRequestTopic;
 use kr_wire::messages::metadata_response::{
@@ -23,6 +24,7 @@ use kr_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, TopicName};
 
 use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
+use crate::fault_rules::effects::ItemErrors;
 use crate::network::advertised;
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
@@ -257,6 +259,38 @@ fn partition(
         .with_replica_nodes(replicas)
         .with_isr_nodes(isr)
         .with_offline_replicas(offline)
+}
+
+/// Returns true if a request asks for all topics.
+pub(crate) fn lists_all(request: &MetadataRequest, version: i16) -> bool {
+    request.topics.as_ref().is_none_or(|topics| topics.is_empty() && version == 0)
+}
+
+/// Puts injected errors into the topics of Metadata or DescribeTopicPartitions, whose types differ. They also replace
+/// other errors.
+macro_rules! inject_into_topics {
+    ($errors:ident, $topics:expr) => {
+        for topic in &mut $topics {
+            let key = TopicKey { name: topic.name.clone().map(|name| name.0), id: topic.topic_id };
+            if let Some(code) = $errors.of_result(&key, None) {
+                (topic.error_code, topic.topic_id) = (code.0, Default::default());
+                topic.partitions.clear();
+            }
+            for partition in &mut topic.partitions {
+                let Some(code) = $errors.of_result(&key, Some(partition.partition_index)) else { continue };
+                partition.error_code = code.0;
+                if code != ErrorCode::REPLICA_NOT_AVAILABLE {
+                    partition.leader_id = BrokerId(-1);
+                }
+            }
+        }
+    };
+}
+pub(super) use inject_into_topics;
+
+/// Puts the errors of fault rules into a response.
+pub(crate) fn inject_errors(errors: &ItemErrors, response: &mut MetadataResponse) {
+    inject_into_topics!(errors, response.topics);
 }
 
 #[cfg(test)]

@@ -1,7 +1,9 @@
 //! API handlers, one file per API or family of small APIs. The rows of [`super::table`] name them.
 //!
 //! Handlers check requests and convert them. The rules for records, replicas, groups and metadata are in the parts that
-//! they call. The header of each file lists the versions, behaviour and KIPs, and what is missing.
+//! they call. The access rules and filters of a single API are beside its handler.
+//!
+//! The header of each file lists the versions, behaviour and KIPs, and what is missing.
 
 pub(super) mod alter_configs;
 pub(super) mod alter_replica_log_dirs;
@@ -36,6 +38,7 @@ pub(super) mod share_fetch;
 pub(super) mod share_groups;
 pub(super) mod share_state;
 pub(super) mod streams_groups;
+pub(super) mod topics;
 pub(super) mod transactions;
 pub(super) mod txn_offset_commit;
 pub(super) mod write_txn_markers;

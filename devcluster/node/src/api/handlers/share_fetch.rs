@@ -21,6 +21,7 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::{GroupId, ShareFetchRequest, ShareFetchResponse};
 use kr_wire::topic_ref::TopicRef;
 
+use crate::broker::Broker;
 use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
@@ -164,4 +165,26 @@ fn refused(code: ErrorCode) -> Answer {
 
 fn keys(topic: kr_wire::ids::Uuid, partitions: impl Iterator<Item = i32>) -> Vec<PartitionKey> {
     partitions.map(|index| PartitionKey { topic: TopicId(topic), partition: PartitionId(index) }).collect()
+}
+
+/// Returns the partitions that a request fetches from its session without naming them.
+pub(crate) fn implied_partitions(broker: &Broker, request: &ShareFetchRequest) -> Vec<PartitionKey> {
+    let (Some(group), Some(member)) = (&request.group_id, &request.member_id) else { return Vec::new() };
+    if request.share_session_epoch <= 0 || request.is_renew_ack {
+        return Vec::new();
+    }
+    let is_implied = |key: &PartitionKey| {
+        let (id, index) = (key.topic.0, key.partition.0);
+        let mut named = request.topics.iter().filter(|t| t.topic_id == id).flat_map(|t| &t.partitions);
+        let mut forgotten = request.forgotten_topics_data.iter().filter(|t| t.topic_id == id);
+        !named.any(|p| p.partition_index == index) && !forgotten.any(|t| t.partitions.contains(&index))
+    };
+    let member = ShareMember { group: Arc::from(group.as_str()), member: Arc::from(member.as_str()) };
+    broker.shares.sessions.partitions(&member).iter().copied().filter(is_implied).collect()
+}
+
+/// Returns the size of the records in a response.
+pub(crate) fn record_bytes(response: &ShareFetchResponse) -> usize {
+    let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+    partitions.filter_map(|partition| partition.records.as_ref()).map(|records| records.len()).sum()
 }

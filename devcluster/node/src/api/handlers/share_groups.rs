@@ -8,15 +8,21 @@
 //! left out: nothing
 
 use kr_coordinator::GroupRequest;
+use kr_kafka::acl::AclOperation::Describe;
+use kr_kafka::acl::ResourceType;
 use kr_kafka::features::SHARE_VERSION;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{
     AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest,
-    ShareGroupDescribeRequest, ShareGroupHeartbeatRequest,
+    DescribeShareGroupOffsetsResponse, ShareGroupDescribeRequest, ShareGroupDescribeResponse,
+    ShareGroupHeartbeatRequest,
 };
 
+use crate::access::Access;
+use crate::api::access::{Decision, Review, hide_group, require_subscription};
 use crate::broker::group::GroupDriver;
 use crate::broker::group::responses::GroupApi;
+use crate::broker::share::offsets::OffsetsQuery;
 use crate::request::{Answer, Context, refusals};
 
 /// Error message while the cluster has share groups disabled.
@@ -59,7 +65,7 @@ pub(crate) fn describe_offsets(
     }
     let requests = request.groups.iter().map(|group| GroupRequest::SharePartitions(group.group_id.clone()));
     let requests = requests.collect();
-    driver.ask_group_coordinators(ctx, GroupApi::ShareOffsets(request.groups), requests)
+    driver.ask_group_coordinators(ctx, GroupApi::ShareOffsets(OffsetsQuery(request.groups)), requests)
 }
 
 /// Handles AlterShareGroupOffsets.
@@ -84,6 +90,32 @@ pub(crate) fn delete_offsets(
         return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
     }
     driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::DeleteShareOffsets(request)])
+}
+
+/// Requires Describe on the topics that a member subscribes to by name.
+pub(in crate::api) fn authorize_subscription(
+    review: &Review<'_>,
+    request: &ShareGroupHeartbeatRequest,
+) -> Decision {
+    require_subscription(
+        review,
+        &mut request.subscribed_topic_names.iter().flatten().map(|name| name.as_str()),
+    )
+}
+
+/// Hides the share groups that use a topic that the sender may not describe.
+pub(crate) fn hide_descriptions(access: &Access<'_>, response: &mut ShareGroupDescribeResponse) {
+    for group in &mut response.groups {
+        let topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
+        hide_group!(access, group, topics.map(|topic| &topic.topic_name));
+    }
+}
+
+/// Removes the offsets of topics that the sender may not describe.
+pub(crate) fn hide_offsets(access: &Access<'_>, response: &mut DescribeShareGroupOffsetsResponse) {
+    for group in &mut response.groups {
+        group.topics.retain(|topic| access.allows(Describe, ResourceType::Topic, &topic.topic_name));
+    }
 }
 
 fn is_disabled(driver: &GroupDriver<'_>) -> bool {

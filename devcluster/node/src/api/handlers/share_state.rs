@@ -7,10 +7,11 @@
 //! kips: 932
 //! left out: nothing
 
-use kr_wire::message::RequestKind;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::message::{RequestKind, ResponseKind};
 
 use crate::broker::share::ShareDriver;
-use crate::broker::share::state_parts::split;
+use crate::broker::share::state_parts::{join, split};
 use crate::request::{Answer, Context};
 
 /// Handles the requests to a share coordinator.
@@ -19,4 +20,18 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: impl 
         Some((api, requests)) => driver.ask_share_states(ctx.token, api, requests),
         None => Answer::HangUp(format!("API key {} is not about share state", ctx.api_key)),
     }
+}
+
+/// Rejects each share partition of a request.
+pub(crate) fn deny(
+    request: &(impl Clone + Into<RequestKind>),
+    code: ErrorCode,
+    _version: i16,
+) -> Option<ResponseKind> {
+    reject_all(request.clone().into(), code)
+}
+
+fn reject_all(request: RequestKind, code: ErrorCode) -> Option<ResponseKind> {
+    let (api, parts) = split(request)?;
+    Some(join(api, parts.into_iter().map(|part| (part.key, Err(code))).collect()))
 }

@@ -10,8 +10,13 @@ use kr_coordinator::{GroupRequest, topics_of};
 use kr_kafka::features::STREAMS_VERSION;
 use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::{StreamsGroupDescribeRequest, StreamsGroupHeartbeatRequest};
+use kr_wire::messages::streams_group_describe_response::DescribedGroup;
+use kr_wire::messages::{
+    StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, StreamsGroupHeartbeatRequest, TopicName,
+};
 
+use crate::access::Access;
+use crate::api::access::{Decision, Review, hide_group, require_subscription};
 use crate::broker::group::GroupDriver;
 use crate::broker::group::responses::GroupApi;
 use crate::request::{Answer, Context, refusals};
@@ -49,6 +54,32 @@ pub(crate) fn describe(
     let api = GroupApi::StreamsDescribe { wants_description: request.include_topology_description };
     let requests = request.group_ids.into_iter().map(GroupRequest::StreamsDescribe).collect();
     driver.ask_group_coordinators(ctx, api, requests)
+}
+
+/// Requires Describe on the topics of a topology.
+pub(in crate::api) fn authorize_topology(
+    review: &Review<'_>,
+    request: &StreamsGroupHeartbeatRequest,
+) -> Decision {
+    require_subscription(review, &mut request.topology.iter().flat_map(topics_of))
+}
+
+/// Hides the streams groups that use a topic that the sender may not describe.
+pub(crate) fn hide_descriptions(access: &Access<'_>, response: &mut StreamsGroupDescribeResponse) {
+    for group in &mut response.groups {
+        hide_group!(access, group, described_topics(group));
+    }
+}
+
+fn described_topics(group: &DescribedGroup) -> impl Iterator<Item = &TopicName> {
+    let subtopologies = group.topology.iter().flat_map(|topology| topology.subtopologies.iter().flatten());
+    subtopologies.flat_map(|part| {
+        let internal = part.repartition_source_topics.iter().chain(&part.state_changelog_topics);
+        part.source_topics
+            .iter()
+            .chain(&part.repartition_sink_topics)
+            .chain(internal.map(|topic| &topic.name))
+    })
 }
 
 fn is_disabled(driver: &GroupDriver<'_>) -> bool {

@@ -11,18 +11,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_coordinator::{
     AddPartitions, EndTransaction, Ending, Producer, TopicPartition, TxnRequest, TxnResponse,
 };
-use kr_kafka::topic_name::CONSUMER_OFFSETS;
+use kr_kafka::acl::AclOperation::{Describe, Write};
+use kr_kafka::acl::ResourceType;
+use kr_kafka::topic_name::{self, CONSUMER_OFFSETS};
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
+use kr_wire::items::{Resource, TopicKey};
+use kr_wire::message::RequestKind;
 use kr_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
 use kr_wire::messages::{
-    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, DescribeTransactionsRequest, EndTxnRequest,
-    ListTransactionsRequest,
+    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, DescribeTransactionsRequest,
+    DescribeTransactionsResponse, EndTxnRequest, ListTransactionsRequest, ListTransactionsResponse,
 };
 
+use crate::access::Access;
+use crate::api::access::{Decision, Denial, Review, Rule};
 use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::{FIRST_BATCHED, TxnApi};
 use crate::request::{Answer, Context};
@@ -85,7 +91,8 @@ pub(crate) fn describe(
 /// Handles ListTransactions.
 pub(crate) fn list(driver: &mut TxnDriver<'_>, ctx: &Context, request: ListTransactionsRequest) -> Answer {
     let unknown = request.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
-    driver.list_transactions(ctx, TxnApi::List(unknown.cloned().collect()), &request)
+    let api = TxnApi::List(unknown.cloned().collect());
+    driver.ask_all_transaction_coordinators(ctx, api, &|| TxnRequest::List(request.clone()))
 }
 
 /// Handles AddPartitionsToTxn.
@@ -126,6 +133,58 @@ pub(crate) fn add_partitions(
         }));
     }
     driver.ask_transaction_coordinators(ctx, TxnApi::AddPartitions(named), parts)
+}
+
+/// Requires Write on the transactional id and on all topics. Only brokers send the batched versions.
+pub(in crate::api) fn authorize_partitions(
+    review: &Review<'_>,
+    request: &AddPartitionsToTxnRequest,
+) -> Decision {
+    let Review { access, image, version, .. } = review;
+    if *version >= FIRST_BATCHED {
+        return Ok(&[Rule::OnlyBrokers]);
+    }
+    if !access.is_restricted() {
+        return Ok(&[]);
+    }
+    access.require(Write, ResourceType::TransactionalId, &request.v3_and_below_transactional_id)?;
+    let names = request.v3_and_below_topics.iter().map(|topic| topic.name.as_str());
+    let mut denied: Vec<&str> = names
+        .filter(|name| topic_name::is_internal(name) || !access.allows(Write, ResourceType::Topic, name))
+        .collect();
+    if denied.is_empty() {
+        return Ok(&[]);
+    }
+    denied.sort_unstable();
+    let not_attempted = ErrorCode::OPERATION_NOT_ATTEMPTED.into();
+    let mut response = RequestKind::from(request.clone()).refuse_with_items(&not_attempted, *version);
+    response.replace_errors(&mut |path, _| {
+        let [Resource::Topic(TopicKey { name: Some(name), .. }), Resource::Partition(index)] = path else {
+            return None;
+        };
+        if denied.binary_search(&name.as_str()).is_ok() {
+            return Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED.into());
+        }
+        image
+            .partition_by_name(name, (*index).into())
+            .is_none()
+            .then(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
+    });
+    Err(Denial::Response(Box::new(response)))
+}
+
+/// Removes the transactional ids that are not listed for the sender.
+pub(crate) fn hide_transactions(access: &Access<'_>, response: &mut ListTransactionsResponse) {
+    response
+        .transaction_states
+        .retain(|state| access.lists(ResourceType::TransactionalId, &state.transactional_id));
+}
+
+/// Removes the topics of transactions that the sender may not describe.
+pub(crate) fn hide_topics(access: &Access<'_>, response: &mut DescribeTransactionsResponse) {
+    for state in &mut response.transaction_states {
+        state.topics.retain(|topic| access.allows(Describe, ResourceType::Topic, &topic.topic));
+    }
 }
 
 /// Returns error codes for all partitions if any of them does not exist. In this case, none is added.

@@ -29,7 +29,7 @@ use crate::request::Token;
 use crate::view::ClusterView;
 
 pub(crate) mod cluster_metadata;
-pub(crate) mod offset_topics;
+pub(crate) mod offsets;
 pub(crate) mod requests;
 pub(crate) mod responses;
 

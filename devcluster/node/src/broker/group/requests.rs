@@ -3,12 +3,10 @@
 use kr_coordinator::{Caller, GroupRequest, GroupResponse, HiddenTopics, MISSING_INTERNAL_TOPICS};
 use kr_kafka::acl::ResourceType;
 use kr_wire::ids::PartitionId;
-use kr_wire::message::{ResponseKind, StrBytes};
-use kr_wire::messages::ListGroupsRequest;
+use kr_wire::message::StrBytes;
 use kr_wire::time::Mono;
 
 use super::GroupDriver;
-use super::offset_topics::add_topic_ids;
 use super::responses::{GroupApi, GroupWait};
 use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
@@ -19,10 +17,15 @@ const MAX_FAILURES: usize = 3;
 
 impl GroupDriver<'_> {
     /// Passes a request to all group coordinators of this broker.
-    pub(crate) fn list_groups(&mut self, ctx: &Context, request: &ListGroupsRequest) -> Answer {
+    pub(crate) fn ask_all_group_coordinators(
+        &mut self,
+        ctx: &Context,
+        api: GroupApi,
+        request: &dyn Fn() -> GroupRequest,
+    ) -> Answer {
         let partitions = self.groups.coordinators.coordinated();
-        let requests = partitions.iter().map(|_| GroupRequest::List(request.clone())).collect();
-        self.begin_groups(ctx, GroupApi::List, partitions, requests);
+        let requests = partitions.iter().map(|_| request()).collect();
+        self.begin_groups(ctx, api, partitions, requests);
         Answer::Later
     }
 
@@ -94,18 +97,13 @@ impl GroupDriver<'_> {
 
     fn finish_groups(&mut self, token: Token) {
         let Some(wait) = self.groups.waits.remove(&token) else { return };
-        let version = wait.version;
         let wait = match wait.api {
             GroupApi::ShareOffsets(groups) => {
                 return self.share_driver().read_share_offsets(token, groups, wait.parts);
             }
             api => GroupWait { api, ..wait },
         };
-        match wait.answer() {
-            Some(ResponseKind::OffsetFetch(mut response)) => {
-                add_topic_ids(self.quorum.image(), &mut response, version);
-                self.env.respond(token, ResponseKind::OffsetFetch(response));
-            }
+        match wait.answer(self.quorum.image()) {
             Some(response) => self.env.respond(token, response),
             None => {
                 self.env.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned()))

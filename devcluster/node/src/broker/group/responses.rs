@@ -2,23 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use kr_coordinator::{GroupRequest, GroupResponse, join_offset_fetch};
+use kr_coordinator::GroupResponse;
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
-use kr_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
-use kr_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
-use kr_wire::messages::offset_delete_response::OffsetDeleteResponseTopic;
-use kr_wire::messages::offset_fetch_response::OffsetFetchResponseTopics;
-use kr_wire::messages::txn_offset_commit_response::{
-    TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
-};
 use kr_wire::messages::{
     ConsumerGroupDescribeResponse, DeleteGroupsResponse, DescribeGroupsResponse, ListGroupsResponse,
-    OffsetCommitRequest, OffsetCommitResponse, ShareGroupDescribeResponse, StreamsGroupDescribeResponse,
-    TxnOffsetCommitResponse,
+    ShareGroupDescribeResponse, StreamsGroupDescribeResponse,
 };
 
-use crate::request::{Answer, Sender, Token};
+use super::offsets::RefusedOffsets;
+use crate::broker::share::offsets::OffsetsQuery;
+use crate::request::{Sender, Token};
 
 /// Request that waits for responses of several coordinators.
 #[derive(Debug)]
@@ -37,14 +32,8 @@ pub(crate) enum GroupApi {
     Single,
     /// Like `Single`. Missing internal topics are created if the sender may create them.
     StreamsHeartbeat(Sender),
-    /// The results for topics that the broker rejected are added to the only response.
-    Commit {
-        refused: Vec<OffsetCommitResponseTopic>,
-        is_transactional: bool,
-    },
-    OffsetDelete(Vec<OffsetDeleteResponseTopic>),
-    /// The results for topics that the broker rejected are added, group by group.
-    OffsetFetch(Vec<Vec<OffsetFetchResponseTopics>>),
+    /// The results for topics that the broker rejected are added.
+    Offsets(RefusedOffsets),
     List,
     Describe,
     ConsumerDescribe,
@@ -54,7 +43,7 @@ pub(crate) enum GroupApi {
     },
     ShareDescribe,
     /// The parts name partitions, whose offsets are read next.
-    ShareOffsets(Vec<DescribeShareGroupOffsetsRequestGroup>),
+    ShareOffsets(OffsetsQuery),
     Delete,
 }
 
@@ -74,39 +63,12 @@ pub(crate) type GroupWaits = BTreeMap<Token, GroupWait>;
 
 impl GroupWait {
     /// Combines the responses. Returns `None` if one has an unexpected type.
-    pub(crate) fn answer(self) -> Option<ResponseKind> {
+    pub(crate) fn answer(self, image: &Image) -> Option<ResponseKind> {
         let version = self.version;
         let mut parts = self.parts.into_iter().flatten();
         Some(match self.api {
             GroupApi::Single | GroupApi::StreamsHeartbeat(_) => single(parts.next()?)?,
-            GroupApi::Commit { refused, is_transactional } => match parts.next()? {
-                GroupResponse::OffsetCommit(mut r) => {
-                    add_refused(&mut r.topics, refused);
-                    if is_transactional { txn_commit_response(r) } else { ResponseKind::OffsetCommit(r) }
-                }
-                _ => return None,
-            },
-            GroupApi::OffsetDelete(refused) => match parts.next()? {
-                GroupResponse::OffsetDelete(mut r) => {
-                    if r.error_code == 0 {
-                        add_refused_deletions(&mut r.topics, refused);
-                    }
-                    ResponseKind::OffsetDelete(r)
-                }
-                _ => return None,
-            },
-            GroupApi::OffsetFetch(refused) => {
-                let groups = parts.zip(refused).map(|(part, refused)| match part {
-                    GroupResponse::OffsetFetch(mut group) => {
-                        if group.error_code == 0 {
-                            group.topics.extend(refused);
-                        }
-                        Some(group)
-                    }
-                    _ => None,
-                });
-                ResponseKind::OffsetFetch(join_offset_fetch(groups.collect::<Option<Vec<_>>>()?, version))
-            }
+            GroupApi::Offsets(refused) => refused.answer(image, parts, version)?,
             api @ (GroupApi::Describe
             | GroupApi::ConsumerDescribe
             | GroupApi::StreamsDescribe { .. }
@@ -155,31 +117,6 @@ fn single(response: GroupResponse) -> Option<ResponseKind> {
     })
 }
 
-/// Adds the results for topics that the broker rejected to the response of the coordinator.
-fn add_refused(topics: &mut Vec<OffsetCommitResponseTopic>, refused: Vec<OffsetCommitResponseTopic>) {
-    for topic in refused {
-        let is_same =
-            |t: &&mut OffsetCommitResponseTopic| t.name == topic.name && t.topic_id == topic.topic_id;
-        match topics.iter_mut().find(is_same) {
-            Some(known) => known.partitions.extend(topic.partitions),
-            None => topics.push(topic),
-        }
-    }
-}
-
-/// Like [`add_refused`], for deleted offsets.
-fn add_refused_deletions(
-    topics: &mut Vec<OffsetDeleteResponseTopic>,
-    refused: Vec<OffsetDeleteResponseTopic>,
-) {
-    for topic in refused {
-        match topics.iter_mut().find(|t| t.name == topic.name) {
-            Some(known) => known.partitions.extend(topic.partitions),
-            None => topics.push(topic),
-        }
-    }
-}
-
 /// Combines the lists of all coordinators. As in Kafka, returns an error if one of them is still loading.
 fn list(parts: impl Iterator<Item = GroupResponse>) -> Option<ListGroupsResponse> {
     let mut groups = Vec::new();
@@ -212,41 +149,4 @@ fn described(parts: impl Iterator<Item = GroupResponse>, wants_description: bool
     });
     let response = StreamsGroupDescribeResponse::default().with_groups(groups.collect::<Option<Vec<_>>>()?);
     Some(ResponseKind::StreamsGroupDescribe(response))
-}
-
-/// Commit that contains only existing topics and partitions.
-#[derive(Debug)]
-pub(crate) struct KnownCommit {
-    pub(crate) request: OffsetCommitRequest,
-    /// Results for unknown topics and partitions.
-    pub(crate) refused: Vec<OffsetCommitResponseTopic>,
-}
-
-impl KnownCommit {
-    /// Rejects the commit for all existing partitions.
-    pub(crate) fn refuse(self, code: ErrorCode) -> Answer {
-        match GroupRequest::OffsetCommit(self.request).refuse(code, 0) {
-            GroupResponse::OffsetCommit(mut answer) => {
-                add_refused(&mut answer.topics, self.refused);
-                Answer::now(txn_commit_response(answer))
-            }
-            _ => Answer::HangUp("a refusal of another request".to_owned()),
-        }
-    }
-}
-
-/// Converts the response of the group coordinator.
-fn txn_commit_response(response: OffsetCommitResponse) -> ResponseKind {
-    let topics = response.topics.into_iter().map(|topic| {
-        let partitions = topic.partitions.into_iter().map(|partition| {
-            TxnOffsetCommitResponsePartition::default()
-                .with_partition_index(partition.partition_index)
-                .with_error_code(partition.error_code)
-        });
-        TxnOffsetCommitResponseTopic::default()
-            .with_name(topic.name)
-            .with_topic_id(topic.topic_id)
-            .with_partitions(partitions.collect())
-    });
-    ResponseKind::TxnOffsetCommit(TxnOffsetCommitResponse::default().with_topics(topics.collect()))
 }

@@ -27,6 +27,10 @@ use super::state_queries::ShareStateResults;
 use crate::network::links::{CallTag, Purpose};
 use crate::request::Token;
 
+/// Groups whose offsets a client asks for.
+#[derive(Debug)]
+pub(crate) struct OffsetsQuery(pub(crate) Vec<DescribeShareGroupOffsetsRequestGroup>);
+
 /// Value of an unknown start offset or lag.
 const UNKNOWN: i64 = -1;
 /// Timestamp for the end offset in ListOffsets.
@@ -67,7 +71,7 @@ impl ShareDriver<'_> {
     pub(crate) fn read_share_offsets(
         &mut self,
         token: Token,
-        requests: Vec<DescribeShareGroupOffsetsRequestGroup>,
+        OffsetsQuery(requests): OffsetsQuery,
         parts: Vec<Option<GroupResponse>>,
     ) {
         let mut groups = Vec::new();

@@ -7,7 +7,8 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::TxnDriver;
 use super::writes::TxnClient;
-use crate::broker::group::responses::{GroupApi, KnownCommit};
+use crate::broker::group::offsets::{KnownCommit, RefusedOffsets};
+use crate::broker::group::responses::GroupApi;
 use crate::broker::replica::verified::{FirstWrite, RefusedPartitions};
 use crate::partition_key::PartitionKey;
 use crate::request::{Answer, Context};
@@ -39,7 +40,7 @@ impl TxnDriver<'_> {
         match partition.map(|partition| partition.check_first_write(write)) {
             Some(Ok(())) => {
                 let KnownCommit { request, refused } = commit;
-                let api = GroupApi::Commit { refused, is_transactional: true };
+                let api = GroupApi::Offsets(RefusedOffsets::Commit { refused, is_transactional: true });
                 let requests = vec![GroupRequest::TxnOffsetCommit(producer, request)];
                 self.group_driver().ask_group_coordinators(ctx, api, requests)
             }

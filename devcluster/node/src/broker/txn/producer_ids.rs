@@ -7,17 +7,15 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-use kr_coordinator::InitProducer;
+use kr_coordinator::{InitProducer, Producer};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, ProducerId};
 use kr_wire::message::{RequestKind, ResponseKind};
-use kr_wire::messages::{
-    AllocateProducerIdsRequest, AllocateProducerIdsResponse, BrokerId, InitProducerIdResponse,
-};
+use kr_wire::messages::{AllocateProducerIdsRequest, AllocateProducerIdsResponse, BrokerId};
 use kr_wire::time::Mono;
 
 use super::TxnDriver;
-use super::responses::init_refused;
+use super::responses::{init_granted, init_refused};
 use crate::network::links::CallTag;
 use crate::request::{Answer, Context, Token};
 
@@ -141,7 +139,7 @@ impl TxnDriver<'_> {
         let unavailable = Answer::now(init_refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
         let ids = &mut self.transactions.producer_ids;
         if let Some(id) = ids.take() {
-            return Answer::now(granted(id));
+            return Answer::now(init_granted(Producer { id, epoch: 0 }));
         }
         if ids.waiting.len() >= MAX_WAITING {
             return unavailable;
@@ -219,7 +217,7 @@ impl TxnDriver<'_> {
             match ids.waiting.pop_front().map(|(_, waiting)| waiting) {
                 Some(Waiting::Idempotent(token)) => {
                     if let Some(id) = ids.take() {
-                        self.env.respond(token, granted(id));
+                        self.env.respond(token, init_granted(Producer { id, epoch: 0 }));
                     }
                 }
                 Some(Waiting::Transactional(request)) => {
@@ -230,12 +228,6 @@ impl TxnDriver<'_> {
             }
         }
     }
-}
-
-/// Builds the response with a new producer id.
-fn granted(id: ProducerId) -> ResponseKind {
-    let response = InitProducerIdResponse::default().with_producer_id(id.0.into()).with_producer_epoch(0);
-    ResponseKind::InitProducerId(response)
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 
 use kr_coordinator::{InitProducer, TxnRequest, TxnResponse};
 use kr_wire::ids::PartitionId;
-use kr_wire::messages::ListTransactionsRequest;
 
 use super::TxnDriver;
 use super::responses::{TxnApi, TxnWait};
@@ -15,14 +14,14 @@ impl TxnDriver<'_> {
     }
 
     /// Passes a request to all transaction coordinators of this broker.
-    pub(crate) fn list_transactions(
+    pub(crate) fn ask_all_transaction_coordinators(
         &mut self,
         ctx: &Context,
         api: TxnApi,
-        request: &ListTransactionsRequest,
+        request: &dyn Fn() -> TxnRequest,
     ) -> Answer {
         let shards = self.transactions.coordinators.coordinated();
-        let parts = shards.iter().map(|_| Ok(TxnRequest::List(request.clone()))).collect();
+        let parts = shards.iter().map(|_| Ok(request())).collect();
         self.begin_transactions(ctx, api, shards, parts);
         Answer::Later
     }

@@ -102,15 +102,18 @@ impl TxnWait {
 /// Builds the response from the result of the transaction coordinator.
 fn init_response(result: Result<Producer, ErrorCode>, version: i16) -> ResponseKind {
     match result {
-        Ok(producer) => {
-            let response = InitProducerIdResponse::default().with_producer_id(producer.id.0.into());
-            ResponseKind::InitProducerId(response.with_producer_epoch(producer.epoch))
-        }
+        Ok(producer) => init_granted(producer),
         Err(ErrorCode::PRODUCER_FENCED) if version < FIRST_INIT_WITH_FENCED => {
             init_refused(ErrorCode::INVALID_PRODUCER_EPOCH)
         }
         Err(code) => init_refused(code),
     }
+}
+
+/// Builds the response with a producer id and epoch.
+pub(crate) fn init_granted(producer: Producer) -> ResponseKind {
+    let response = InitProducerIdResponse::default().with_producer_id(producer.id.0.into());
+    ResponseKind::InitProducerId(response.with_producer_epoch(producer.epoch))
 }
 
 /// Builds the response with an error.

@@ -20,7 +20,7 @@ use kr_wire::time::Mono;
 
 use super::TxnDriver;
 use crate::broker::coordinators::CoordinatorDriver;
-use crate::broker::group::responses::KnownCommit;
+use crate::broker::group::offsets::KnownCommit;
 use crate::broker::replica::verified::{FirstWrite, RefusedPartitions};
 use crate::broker::replica::{Replicas, produce};
 use crate::network::links::{CallTag, Purpose};
