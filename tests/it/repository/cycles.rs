@@ -218,12 +218,12 @@ fn defining_module(path: &[&str], module: &Module, modules: &BTreeMap<Module, Pa
     None
 }
 
-fn without_tests(text: &str) -> &str {
+pub(crate) fn without_tests(text: &str) -> &str {
     text.split("#[cfg(test)]\nmod tests {").next().unwrap_or(text)
 }
 
 /// Splits code into names, `::` and other signs. Leaves out comments and the visibility `pub(in PATH)`.
-fn words(code: &str) -> Vec<&str> {
+pub(crate) fn words(code: &str) -> Vec<&str> {
     let mut words = Vec::new();
     for line in code.lines().filter(|line| !line.trim_start().starts_with("//")) {
         let mut rest =
