@@ -11,6 +11,7 @@ mod fault_rules;
 mod log_dirs;
 mod login;
 mod long_tasks;
+mod no_rights;
 mod observation;
 mod offsets;
 mod producers;
