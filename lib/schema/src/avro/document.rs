@@ -1,6 +1,4 @@
 //! The JSON of a schema: finds the definitions of its names, and writes it in the form of Avro's Java library.
-//!
-//! apache-avro cannot do this, because it drops the attributes of primitive types and the order of the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,12 +19,6 @@ const FIELD_KEYS: [&str; 6] = ["aliases", "default", "doc", "name", "order", "ty
 /// Attributes that affect data.
 const LOGICAL_KEYS: [&str; 3] = ["logicalType", "precision", "scale"];
 
-/// Key of a default in [`Form::Complete`]. apache-avro rejects defaults that registries accept.
-pub(super) const UNCHECKED_DEFAULT: &str = "unchecked-default";
-
-/// Key of aliases in [`Form::Complete`]. apache-avro takes them for further names, which then collide with others.
-pub(super) const UNCHECKED_ALIASES: &str = "unchecked-aliases";
-
 type Object = Map<String, Value>;
 
 /// Form in which a schema is written.
@@ -36,7 +28,7 @@ pub(super) enum Form {
     Stored,
     /// The same with sorted attributes and aliases.
     Normalized,
-    /// Input for apache-avro: imported types are defined at their first use, and all names are absolute.
+    /// Input for the table of types: imported types are defined at their first use, and all names are absolute.
     Complete,
 }
 
@@ -59,7 +51,7 @@ pub(super) struct Written {
     pub used_imports: BTreeSet<usize>,
 }
 
-fn invalid<T>(reason: impl Into<String>) -> Result<T, SchemaError> {
+pub(super) fn invalid<T>(reason: impl Into<String>) -> Result<T, SchemaError> {
     Err(SchemaError::Invalid(reason.into()))
 }
 
@@ -278,8 +270,7 @@ impl Writer<'_> {
         })?;
         let mut out = Object::from_iter([("name".to_owned(), name.into()), ("type".to_owned(), schema)]);
         out.extend(text(json, "doc").map(|doc| ("doc".to_owned(), doc.into())));
-        let key = if self.form == Form::Complete { UNCHECKED_DEFAULT } else { "default" };
-        out.extend(json.get("default").map(|default| (key.to_owned(), default.clone())));
+        out.extend(json.get("default").map(|default| ("default".to_owned(), default.clone())));
         match text(json, "order").map(str::to_ascii_lowercase).as_deref() {
             None | Some("ascending") => {}
             Some(order @ ("descending" | "ignore")) => _ = out.insert("order".to_owned(), order.into()),
@@ -299,8 +290,7 @@ impl Writer<'_> {
             aliases.sort();
         }
         if !aliases.is_empty() {
-            let key = if self.form == Form::Complete { UNCHECKED_ALIASES } else { "aliases" };
-            out.insert(key.to_owned(), aliases.into());
+            out.insert("aliases".to_owned(), aliases.into());
         }
     }
 

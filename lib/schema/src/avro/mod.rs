@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! text and imports ─► document ─► stored text
-//!                         └─► apache-avro ─► parse ─► types ─► decode, encode, compatibility
+//!                         └─► parse ─► types ─► decode, encode, compatibility
 //! ```
 //! Data is always read with the schema that wrote it, so there is no resolution between two schemas.
 
@@ -47,7 +47,7 @@ impl AvroSchema {
             imports.iter().map(|import| json(&import.text, &format!("the schema {}", import.name)));
         let imported: Vec<Value> = imported.collect::<Result<_, _>>()?;
         let documents = Documents::index(&root, &imported)?;
-        let types = parse::parse(documents.write(Form::Complete)?.json)?;
+        let types = parse::parse(&documents.write(Form::Complete)?.json)?;
         let stored = documents.write(Form::Stored)?;
         Ok(Self {
             types,

@@ -1,36 +1,24 @@
-//! Parses a complete schema with apache-avro, which checks the rules of the specification, and builds the table of types.
+//! Builds the table of types from a complete schema, and checks the rules for fields, symbols, sizes and unions.
+//!
+//! [`super::document`] has already checked the shape of the JSON, limited its depth and resolved its names.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Once;
-use std::thread;
 
-use apache_avro::schema::{self as avro, InnerDecimalSchema, Schema, UuidSchema};
-use apache_avro::{AvroResult, validator};
 use serde_json::Value;
 
-use super::document::{UNCHECKED_ALIASES, UNCHECKED_DEFAULT};
+use super::document::invalid;
 use super::types::{
     Binary, Branch, Enum, Field, Fixed, Name, Record, Temporal, Type, TypeId, Types, Wrapping,
 };
 use super::union;
 use crate::error::SchemaError;
 
-/// Stack for the parser of apache-avro. In a debug build, the deepest schemas need more than an ordinary thread has.
-const PARSER_STACK_BYTES: usize = 16 << 20;
-
 /// Parses the JSON of [`Form::Complete`](super::document::Form::Complete).
-pub(super) fn parse(json: Value) -> Result<Types, SchemaError> {
-    let parser = thread::Builder::new().stack_size(PARSER_STACK_BYTES).spawn(|| parse_here(json));
-    let parser = parser.map_err(|error| SchemaError::Invalid(format!("cannot start the parser: {error}")))?;
-    parser.join().unwrap_or_else(|_| Err(SchemaError::Invalid("the parser has failed".to_owned())))
-}
-
-fn parse_here(json: Value) -> Result<Types, SchemaError> {
-    accept_all_names();
-    let schema = Schema::parse(json).map_err(|error| SchemaError::Invalid(error.to_string()))?;
+pub(super) fn parse(json: &Value) -> Result<Types, SchemaError> {
     let mut builder = TypesBuilder::default();
-    let root = builder.add(&schema)?;
+    let root = builder.add(json)?;
     let mut types = Types { all: builder.types, root };
+    types.all.iter().try_for_each(|built| check_union(built, &types))?;
     union::label_branches(&mut types);
     Ok(types)
 }
@@ -63,143 +51,164 @@ pub(super) fn check_names(types: &Types) -> Result<(), SchemaError> {
     Ok(())
 }
 
-/// Validator for apache-avro. Registries contain names that the specification forbids, and their data must be readable.
-struct AnyName;
-
-impl validator::SchemaNameValidator for AnyName {
-    fn validate(&self, name: &str) -> AvroResult<usize> {
-        Ok(name.rfind('.').map_or(0, |dot| dot + 1))
+/// Returns an error if a union directly contains another one, or two branches that data could not tell apart.
+fn check_union(built: &Type, types: &Types) -> Result<(), SchemaError> {
+    let Type::Union(branches) = built else { return Ok(()) };
+    let mut seen = BTreeSet::new();
+    for member in branches.iter().map(|branch| &types[branch.type_id]) {
+        if matches!(member, Type::Union(_)) {
+            return invalid("a union cannot directly contain another union");
+        }
+        if !seen.insert(member.to_string()) {
+            return invalid(format!("a union has a duplicate branch of the type {member}"));
+        }
     }
-}
-
-impl validator::SchemaNamespaceValidator for AnyName {
-    fn validate(&self, _: &str) -> AvroResult<()> {
-        Ok(())
-    }
-}
-
-impl validator::EnumSymbolNameValidator for AnyName {
-    fn validate(&self, _: &str) -> AvroResult<()> {
-        Ok(())
-    }
-}
-
-impl validator::RecordFieldNameValidator for AnyName {
-    fn validate(&self, _: &str) -> AvroResult<()> {
-        Ok(())
-    }
-}
-
-/// Installs [`AnyName`]. apache-avro has one set of validators for the process, and nothing else here uses that crate.
-pub(super) fn accept_all_names() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| {
-        _ = validator::set_schema_name_validator(Box::new(AnyName));
-        _ = validator::set_schema_namespace_validator(Box::new(AnyName));
-        _ = validator::set_enum_symbol_name_validator(Box::new(AnyName));
-        _ = validator::set_record_field_name_validator(Box::new(AnyName));
-    });
+    Ok(())
 }
 
 #[derive(Default)]
 struct TypesBuilder {
     types: Vec<Type>,
+    /// Types by their absolute name, as the JSON has it.
     named: BTreeMap<String, TypeId>,
 }
 
 impl TypesBuilder {
-    fn add(&mut self, schema: &Schema) -> Result<TypeId, SchemaError> {
-        if let Schema::Ref { name } = schema {
-            let name = name.to_string();
-            return self.named.get(&name).copied().ok_or(SchemaError::MissingImport(name));
+    fn add(&mut self, json: &Value) -> Result<TypeId, SchemaError> {
+        if let Some(id) = json.as_str().and_then(|name| self.named.get(name)) {
+            return Ok(*id);
         }
         // The place is reserved first, because a record may contain itself.
         let id = TypeId(self.types.len());
         self.types.push(Type::Null);
-        if let Schema::Record(record) = schema {
-            self.named.insert(record.name.to_string(), id);
-        }
-        let built = self.build(schema)?;
-        self.named.extend(built.name().map(|name| (name.full.clone(), id)));
-        self.types[id.0] = built;
+        self.named.extend(json["name"].as_str().map(|name| (name.to_owned(), id)));
+        self.types[id.0] = self.build(json)?;
         Ok(id)
     }
 
-    fn build(&mut self, schema: &Schema) -> Result<Type, SchemaError> {
-        Ok(match schema {
-            Schema::Null | Schema::Ref { .. } => Type::Null,
-            Schema::Boolean => Type::Boolean,
-            Schema::Int => Type::Int(None),
-            Schema::Date => Type::Int(Some(Temporal::Date)),
-            Schema::TimeMillis => Type::Int(Some(Temporal::Time(3))),
-            Schema::Long => Type::Long(None),
-            Schema::TimeMicros => Type::Long(Some(Temporal::Time(6))),
-            Schema::TimestampMillis => Type::Long(Some(Temporal::Timestamp(3))),
-            Schema::TimestampMicros => Type::Long(Some(Temporal::Timestamp(6))),
-            Schema::TimestampNanos => Type::Long(Some(Temporal::Timestamp(9))),
-            Schema::LocalTimestampMillis => Type::Long(Some(Temporal::LocalTimestamp(3))),
-            Schema::LocalTimestampMicros => Type::Long(Some(Temporal::LocalTimestamp(6))),
-            Schema::LocalTimestampNanos => Type::Long(Some(Temporal::LocalTimestamp(9))),
-            Schema::Float => Type::Float,
-            Schema::Double => Type::Double,
-            // The specification has no UUIDs in bytes.
-            Schema::Bytes | Schema::Uuid(UuidSchema::Bytes) => Type::Bytes(Binary::Plain),
-            Schema::BigDecimal => Type::Bytes(Binary::BigDecimal),
-            Schema::String => Type::String { is_uuid: false },
-            Schema::Uuid(UuidSchema::String) => Type::String { is_uuid: true },
-            Schema::Uuid(UuidSchema::Fixed(inner)) => fixed(inner, Binary::Uuid),
-            Schema::Duration(inner) => fixed(inner, Binary::Duration),
-            Schema::Fixed(inner) => fixed(inner, Binary::Plain),
-            Schema::Decimal(decimal) => {
-                let precision = decimal.precision.get();
-                let logical = i32::try_from(decimal.scale)
-                    .map_or(Binary::Plain, |scale| Binary::Decimal { precision, scale });
-                match &decimal.inner {
-                    InnerDecimalSchema::Bytes => Type::Bytes(logical),
-                    InnerDecimalSchema::Fixed(inner) => fixed(inner, logical),
-                }
-            }
-            Schema::Enum(inner) => Type::Enum(Enum {
-                name: name(&inner.name, &inner.attributes),
-                symbols: inner.symbols.clone(),
-                positions: inner.symbols.iter().cloned().zip(0..).collect(),
-                has_default: inner.default.is_some(),
-            }),
-            Schema::Array(array) => Type::Array(self.add(&array.items)?),
-            Schema::Map(map) => Type::Map(self.add(&map.types)?),
-            Schema::Record(record) => Type::Record(Record {
-                name: name(&record.name, &record.attributes),
-                fields: record.fields.iter().map(|field| self.field(field)).collect::<Result<_, _>>()?,
-                positions: record.fields.iter().map(|field| field.name.clone()).zip(0..).collect(),
-            }),
-            Schema::Union(union) => {
-                let branch = |type_id| Branch { type_id, key: String::new(), wrapping: Wrapping::Always };
-                let branches = union.variants().iter().map(|variant| self.add(variant).map(branch));
-                Type::Union(branches.collect::<Result<_, _>>()?)
-            }
+    fn build(&mut self, json: &Value) -> Result<Type, SchemaError> {
+        if let Some(members) = json.as_array() {
+            let branch = |type_id| Branch { type_id, key: String::new(), wrapping: Wrapping::Always };
+            let branches = members.iter().map(|member| self.add(member).map(branch));
+            return Ok(Type::Union(branches.collect::<Result<_, _>>()?));
+        }
+        // As the specification demands, a logical type that is unknown or does not fit is ignored.
+        let logical = json["logicalType"].as_str().unwrap_or_default();
+        Ok(match json.as_str().or(json["type"].as_str()).unwrap_or_default() {
+            "null" => Type::Null,
+            "boolean" => Type::Boolean,
+            "int" => Type::Int(time_in_int(logical)),
+            "long" => Type::Long(time_in_long(logical)),
+            "float" => Type::Float,
+            "double" => Type::Double,
+            "bytes" => Type::Bytes(binary(json, None)),
+            "string" => Type::String { is_uuid: logical == "uuid" },
+            "fixed" => Type::Fixed(fixed(json)?),
+            "enum" => Type::Enum(enumeration(json)?),
+            "array" => Type::Array(self.add(&json["items"])?),
+            "map" => Type::Map(self.add(&json["values"])?),
+            "record" => Type::Record(self.record(json)?),
+            name => return Err(SchemaError::MissingImport(name.to_owned())),
         })
     }
 
-    fn field(&mut self, field: &avro::RecordField) -> Result<Field, SchemaError> {
-        Ok(Field {
-            name: field.name.clone(),
-            key: super::decode::key(&field.name),
-            type_id: self.add(&field.schema)?,
-            aliases: aliases(&field.custom_attributes),
-            default: field.custom_attributes.get(UNCHECKED_DEFAULT).map(Value::to_string),
-        })
+    fn record(&mut self, json: &Value) -> Result<Record, SchemaError> {
+        let mut record = Record { name: name(json), fields: Vec::new(), positions: BTreeMap::new() };
+        for field in json["fields"].as_array().into_iter().flatten() {
+            let name = field["name"].as_str().unwrap_or_default();
+            if record.positions.insert(name.to_owned(), record.fields.len()).is_some() {
+                return invalid(format!("the record {} has a duplicate field {name}", record.name.full));
+            }
+            record.fields.push(Field {
+                name: name.to_owned(),
+                key: super::decode::key(name),
+                type_id: self.add(&field["type"])?,
+                aliases: aliases(field),
+                default: field.get("default").map(Value::to_string),
+            });
+        }
+        Ok(record)
     }
 }
 
-fn fixed(fixed: &avro::FixedSchema, logical: Binary) -> Type {
-    Type::Fixed(Fixed { name: name(&fixed.name, &fixed.attributes), size: fixed.size, logical })
+fn time_in_int(logical: &str) -> Option<Temporal> {
+    match logical {
+        "date" => Some(Temporal::Date),
+        "time-millis" => Some(Temporal::Time(3)),
+        _ => None,
+    }
 }
 
-fn name(name: &avro::Name, attributes: &BTreeMap<String, Value>) -> Name {
-    Name { full: name.to_string(), aliases: aliases(attributes) }
+fn time_in_long(logical: &str) -> Option<Temporal> {
+    let (kind, unit) = logical.rsplit_once('-')?;
+    let (_, digits) =
+        [("millis", 3), ("micros", 6), ("nanos", 9)].into_iter().find(|(name, _)| *name == unit)?;
+    match kind {
+        "time" if digits == 6 => Some(Temporal::Time(digits)),
+        "timestamp" => Some(Temporal::Timestamp(digits)),
+        "local-timestamp" => Some(Temporal::LocalTimestamp(digits)),
+        _ => None,
+    }
 }
 
-fn aliases(attributes: &BTreeMap<String, Value>) -> BTreeSet<String> {
-    let aliases = attributes.get(UNCHECKED_ALIASES).and_then(Value::as_array).into_iter().flatten();
+/// Returns the logical type of `bytes`, or of a `fixed` with this size.
+fn binary(json: &Value, size: Option<usize>) -> Binary {
+    match (json["logicalType"].as_str(), size) {
+        (Some("decimal"), _) => decimal(json).unwrap_or(Binary::Plain),
+        (Some("big-decimal"), None) => Binary::BigDecimal,
+        (Some("uuid"), Some(16)) => Binary::Uuid,
+        (Some("duration"), Some(12)) => Binary::Duration,
+        _ => Binary::Plain,
+    }
+}
+
+fn decimal(json: &Value) -> Option<Binary> {
+    let precision = count(&json["precision"]).filter(|precision| *precision > 0)?;
+    let scale = json.get("scale").map_or(Some(0), count).filter(|scale| *scale <= precision)?;
+    Some(Binary::Decimal { precision, scale: scale.try_into().ok()? })
+}
+
+fn count(json: &Value) -> Option<usize> {
+    json.as_u64()?.try_into().ok()
+}
+
+fn fixed(json: &Value) -> Result<Fixed, SchemaError> {
+    let name = name(json);
+    let Some(size) = count(&json["size"]) else {
+        return invalid(format!("the fixed {} needs \"size\" with a number of bytes", name.full));
+    };
+    Ok(Fixed { name, size, logical: binary(json, Some(size)) })
+}
+
+fn enumeration(json: &Value) -> Result<Enum, SchemaError> {
+    let name = name(json);
+    let text = |symbol: &Value| symbol.as_str().map(str::to_owned);
+    let symbols: Option<Vec<String>> =
+        json["symbols"].as_array().and_then(|all| all.iter().map(text).collect());
+    let Some(symbols) = symbols else {
+        return invalid(format!("the enum {} needs \"symbols\" with an array of strings", name.full));
+    };
+    let mut positions = BTreeMap::new();
+    for (position, symbol) in symbols.iter().enumerate() {
+        if positions.insert(symbol.clone(), position).is_some() {
+            return invalid(format!("the enum {} has a duplicate symbol {symbol}", name.full));
+        }
+    }
+    let default = json.get("default");
+    if let Some(default) =
+        default.filter(|json| !json.as_str().is_some_and(|symbol| positions.contains_key(symbol)))
+    {
+        return invalid(format!("the default {default} of the enum {} is not one of its symbols", name.full));
+    }
+    Ok(Enum { name, symbols, positions, has_default: default.is_some() })
+}
+
+fn name(json: &Value) -> Name {
+    let absolute = json["name"].as_str().unwrap_or_default();
+    Name { full: absolute.strip_prefix('.').unwrap_or(absolute).to_owned(), aliases: aliases(json) }
+}
+
+fn aliases(json: &Value) -> BTreeSet<String> {
+    let aliases = json["aliases"].as_array().into_iter().flatten();
     aliases.filter_map(Value::as_str).map(str::to_owned).collect()
 }

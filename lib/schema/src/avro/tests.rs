@@ -92,12 +92,24 @@ fn invalid_schemas_are_explained() {
             record("{'name':'a','type':'array','items':'int'}"),
             "in the field a of R: the type \"array\" needs an object",
         ),
-        (record("{'name':'a','type':'int'},{'name':'a','type':'int'}"), "Duplicate field name a"),
+        (
+            record("{'name':'a','type':'int'},{'name':'a','type':'int'}"),
+            "the record R has a duplicate field a",
+        ),
+        ("['null',['int']]".to_owned(), "a union cannot directly contain another union"),
+        (record("{'name':'a','type':['R','R']}"), "a union has a duplicate branch of the type record R"),
+        ("{'type':'fixed','name':'F','size':-1}".to_owned(), "the fixed F needs \"size\""),
+        ("{'type':'enum','name':'E','symbols':[1]}".to_owned(), "the enum E needs \"symbols\""),
+        ("{'type':'enum','name':'E','symbols':['A','A']}".to_owned(), "the enum E has a duplicate symbol A"),
+        ("{'type':'enum','name':'E','symbols':['A'],'default':'B'}".to_owned(), "is not one of its symbols"),
         (
             format!("[{},{{'type':'array','items':{}}}]", fixed(1), fixed(2)),
             "the type F has two different definitions",
         ),
-        ("['int',{'type':'int','logicalType':'date'}]".to_owned(), "uplicate"),
+        (
+            "['int',{'type':'int','logicalType':'date'}]".to_owned(),
+            "a union has a duplicate branch of the type int",
+        ),
     ] {
         let error = parse_with(&text, &[]).unwrap_err().to_string();
         assert!(error.contains(wanted), "{text}: {error}");

@@ -97,7 +97,6 @@ fn schema_with_data() -> impl Strategy<Value = (String, Vec<u8>)> {
             .map(|(index, part)| if index == 0 { part.to_owned() } else { format!("T{index}{part}") })
             .collect();
         value.prop_map(move |value| {
-            crate::avro::parse::accept_all_names();
             let schema = apache_avro::Schema::parse_str(&text).unwrap();
             let writer = GenericDatumWriter::builder(&schema).validate(false).build().unwrap();
             (text.clone(), writer.write_value_to_vec(value).unwrap())
