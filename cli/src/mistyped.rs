@@ -32,7 +32,7 @@ const OPTIONS: [(&str, &str); 9] = [
     ("--from-beginning", "leave it out: `kr consume` starts at the beginning"),
     ("-C", "to read records, use `kr consume TOPIC`"),
     ("-P", "to write records, use `kr produce TOPIC`"),
-    ("-L", "to list topics and brokers, use `kr topic list` and `kr cluster nodes`"),
+    ("-L", "to list topics and brokers, use `kr topic list` and `kr broker list`"),
 ];
 
 /// Turns `kr help topic list` into `kr topic list --help`.

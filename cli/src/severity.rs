@@ -1,5 +1,6 @@
-//! Severities of findings in arguments and tables, the same for `kr doctor` and `kr migrate`.
+//! Severities of findings in arguments and tables, the same for all commands.
 
+use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use kr_kafka::finding::Severity;
 
@@ -18,6 +19,24 @@ pub(crate) fn severity_parser() -> impl TypedValueParser<Value = Severity> {
     };
     PossibleValuesParser::new(Severity::ALL.map(value))
         .try_map(|text| Severity::parse(&text).ok_or("unknown severity"))
+}
+
+/// `--fail-on` of commands whose findings are all warnings.
+#[derive(Debug, Args)]
+pub(crate) struct FailOnWarningArgs {
+    /// Exit with code 3 if a finding has at least this severity; all findings are warnings
+    #[arg(long, value_name = "SEVERITY", value_parser = severity_parser(), default_value = "error")]
+    fail_on: Severity,
+    /// Older form of --fail-on warning
+    #[arg(long, alias = "check", hide = true, conflicts_with = "fail_on")]
+    fail: bool,
+}
+
+impl FailOnWarningArgs {
+    /// Returns true if a warning fails the command.
+    pub(crate) fn fails_on_warning(&self) -> bool {
+        self.fail || self.fail_on <= Severity::Warning
+    }
 }
 
 /// Returns the name of a severity as a table cell in the colour of that severity.

@@ -1,11 +1,41 @@
-//! Parses `KEY=VALUE` arguments into config edits.
+//! Parses `KEY=VALUE` arguments and files into config edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use clap::Args;
 use kr_client::admin::{ConfigEdit, ConfigOp};
 use kr_ops::manifest::config_value::in_kafkas_unit;
 
+use crate::config::property_file;
+use crate::context::Context;
 use crate::error::CliError;
+use crate::input::read_properties;
+
+/// Option of the commands that take `KEY=VALUE` arguments.
+#[derive(Debug, Args)]
+pub struct PairFileArgs {
+    /// Read more KEY=VALUE lines from a properties file; `-` is standard input
+    #[arg(long, value_name = "FILE")]
+    pub file: Option<String>,
+}
+
+impl PairFileArgs {
+    /// Returns the pairs of the file and of the arguments. Arguments take precedence.
+    pub fn with_arguments(
+        &self,
+        given: Vec<(String, String)>,
+        context: &mut Context,
+    ) -> Result<Vec<(String, String)>, CliError> {
+        let Some(path) = &self.file else { return Ok(given) };
+        let mut pairs = property_file::parse(&read_properties(path, context)?);
+        pairs.retain(|(key, _)| given.iter().all(|(other, _)| other != key));
+        pairs.extend(given);
+        if pairs.is_empty() {
+            return Err(CliError::usage("the file contains no configs").hint("write KEY=VALUE lines"));
+        }
+        Ok(pairs)
+    }
+}
 
 /// Parses `KEY=VALUE`. The value may contain equals signs and may be empty.
 pub fn key_value(text: &str) -> Result<(String, String), String> {

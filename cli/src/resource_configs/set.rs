@@ -71,6 +71,8 @@ published!(
     "config subtract",
     "broker config set",
     "broker config unset",
+    "broker config append",
+    "broker config subtract",
     "broker logger set",
     "broker logger reset",
     "client-metrics set",

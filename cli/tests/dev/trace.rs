@@ -82,6 +82,8 @@ fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
         (&client["produced_records"], &client["findings"][0]["id"]),
         (&json!(3), &json!("no-idempotence"))
     );
+    user.done(&["dev", "clients", "--fail-on", "error"]);
+    assert_eq!(user.fails(&["dev", "clients", "--fail-on", "warning"]).0, 3);
     assert_eq!(user.fails(&["dev", "clients", "--check", "--reset"]).0, 3);
     assert_eq!(user.item(&["dev", "clients", "--check"]), Value::Null);
 }

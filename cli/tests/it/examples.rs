@@ -7,6 +7,7 @@ use std::path::Path;
 use clap::Command;
 use clap::error::ErrorKind;
 use kr::tree;
+use kr::vocabulary::long_names;
 use regex::Regex;
 
 /// Splits a command line like a shell, up to the first pipe or redirection.
@@ -91,8 +92,8 @@ fn commands_in_messages(directory: &Path, pattern: &Regex, found: &mut Vec<(Stri
     }
 }
 
-#[test]
-fn commands_in_messages_exist_and_have_these_options() {
+/// Returns the commands in the messages of all crates, each with its file.
+fn commands_in_all_messages() -> Vec<(String, String)> {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     // The match ends before the first value that is inserted at run time.
     let pattern = Regex::new(r#"`(kr [^`{"]*)[`{]"#).unwrap();
@@ -103,6 +104,12 @@ fn commands_in_messages_exist_and_have_these_options() {
         commands_in_messages(&repository.join(package).join("src"), &pattern, &mut found);
     }
     assert!(found.len() > 100, "commands are found: {found:?}");
+    found
+}
+
+#[test]
+fn commands_in_messages_exist_and_have_these_options() {
+    let found = commands_in_all_messages();
     let mut root = tree::command();
     let wrong = found.iter().filter_map(|(file, line)| {
         let words = words(line).into_iter().take_while(|word| word != "...");
@@ -116,6 +123,51 @@ fn commands_in_messages_exist_and_have_these_options() {
     });
     let wrong: Vec<String> = wrong.collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Returns the first word of a command line that works, but that the help does not show.
+fn hidden_word(root: &Command, line: &str) -> Option<String> {
+    let mut command = root;
+    for word in words(line).into_iter().take_while(|word| word != "--") {
+        if let Some(name) = word.strip_prefix("--").and_then(|name| name.split('=').next()) {
+            let arg = command.get_arguments().find(|arg| long_names(arg).any(|known| known == name));
+            if arg.is_some_and(|arg| arg.is_hide_set() || arg.get_long() != Some(name)) {
+                return Some(word);
+            }
+        } else if let Some(inner) = command.get_subcommands().find(|inner| inner.get_name() == word) {
+            if inner.is_hide_set() {
+                return Some(word);
+            }
+            command = inner;
+        }
+    }
+    None
+}
+
+#[test]
+fn examples_messages_and_manual_use_only_words_that_the_help_shows() {
+    let root = tree::full();
+    assert_eq!(hidden_word(&root, "kr produce t --txn=a").as_deref(), Some("--txn=a"));
+    assert_eq!(hidden_word(&root, "kr undo list").as_deref(), Some("list"));
+    let mut found = commands_in_all_messages();
+    for leaf in tree::leaves(&root).iter().filter(|leaf| !leaf.is_hidden) {
+        let mut own = Vec::new();
+        examples(leaf.command, &mut own);
+        found.extend(own.into_iter().map(|(_, line)| (leaf.path.clone(), line)));
+    }
+    let pattern = Regex::new(r"\bkr [^`\n]*").unwrap();
+    for page in
+        glob::glob(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/**/*.md")).unwrap().map(Result::unwrap)
+    {
+        let text = std::fs::read_to_string(&page).unwrap();
+        found.extend(
+            pattern.find_iter(&text).map(|line| (page.display().to_string(), line.as_str().to_owned())),
+        );
+    }
+    let wrong = found
+        .iter()
+        .filter_map(|(source, line)| Some(format!("{source}: {line}: {}", hidden_word(&root, line)?)));
+    assert_eq!(wrong.collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]

@@ -346,6 +346,14 @@ fn command_line_configs_override_those_in_a_file() {
     assert_eq!(ran.code, 0, "{}", ran.page());
     let configs = cluster.state().topics["orders"].configs.clone();
     assert_eq!((&*configs["retention.ms"], &*configs["segment.bytes"]), ("6", "7"));
+    let ran =
+        kr_on(&cluster, &["topic", "config", "set", "orders", "segment.bytes=8", "--file", file, "--yes"]);
+    assert_eq!(ran.code, 0, "{}", ran.page());
+    let configs = cluster.state().topics["orders"].configs.clone();
+    assert_eq!((&*configs["retention.ms"], &*configs["segment.bytes"]), ("5", "8"));
+    std::fs::write(file, "log.retention.ms=5\n").unwrap();
+    let ran = kr_on(&cluster, &["broker", "config", "set", "1", "--file", file, "--dry-run", "-o", "name"]);
+    assert!(ran.code == 0 && ran.stdout.contains("log.retention.ms"), "{}", ran.page());
     std::fs::write(file, "# nothing\n").unwrap();
     assert_eq!(kr_on(&cluster, &["config", "set", "topic/orders", "--from-file", file]).code, 2);
 }

@@ -59,7 +59,7 @@ impl InterchangeError {
             Self::Cluster(error) => error.hint(),
             Self::Refused { hint, .. } => Some(hint.clone()),
             Self::Differences(_) => {
-                Some("add --force to import it anyway; the original directories stay unchanged".to_owned())
+                Some("add --unsafe to import it anyway; the original directories stay unchanged".to_owned())
             }
             Self::Log(_) | Self::Io { .. } | Self::Interrupted => None,
         }

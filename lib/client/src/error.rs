@@ -328,10 +328,10 @@ fn hint_of(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::TOPIC_ALREADY_EXISTS => "to accept this, use --if-not-exists",
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => "list the topics with `kr topic list`",
         ErrorCode::LEADER_NOT_AVAILABLE => {
-            "no broker with an in-sync replica is running; see `kr topic describe` and `kr cluster nodes`"
+            "no broker with an in-sync replica is running; see `kr topic describe` and `kr broker list`"
         }
         ErrorCode::NETWORK_EXCEPTION => "`kr context doctor` tests the address of each broker",
-        ErrorCode::INVALID_REPLICATION_FACTOR => "list the running brokers with `kr cluster nodes`",
+        ErrorCode::INVALID_REPLICATION_FACTOR => "list the running brokers with `kr broker list`",
         ErrorCode::INVALID_TOPIC_EXCEPTION => {
             "a name has up to 249 characters: letters, digits, '.', '_' and '-'"
         }

@@ -137,6 +137,8 @@ acl remove --principal consumer
 apply {file}
 broker config set 1 log.cleaner.threads=2
 broker config unset 1 log.cleaner.backoff.ms
+broker config append 1 log.cleanup.policy=compact
+broker config subtract 1 log.cleanup.policy=delete
 broker logger reset 1 kafka.server
 broker logger set 1 kafka.server=DEBUG
 broker unregister 1 --even-active

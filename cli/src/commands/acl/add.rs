@@ -15,7 +15,7 @@ use crate::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr acl add --allow audit --producer --topic orders --txn orders- --prefix
+  kr acl add --allow audit --producer --topic orders --transactional-id orders- --prefix
   kr acl add --allow bot --consumer --topic orders --group billing
   kr acl add --deny mallory --op all --topic '*' --host 10.0.0.7
   kr acl add --allow ops --op describe,alter --cluster --dry-run

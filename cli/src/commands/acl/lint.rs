@@ -7,13 +7,13 @@ use kr_ops::acl::lint::{AclProblem, findings, missing_topics};
 
 use crate::commands::prelude::*;
 use crate::rows::acl::AclRow;
+use crate::severity::FailOnWarningArgs;
 
 /// Arguments of `kr acl lint`.
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// Exit with code 3 if a problem is found
-    #[arg(long)]
-    fail: bool,
+    #[command(flatten)]
+    fail_on: FailOnWarningArgs,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -74,5 +74,5 @@ pub async fn run(args: &LintArgs, context: &mut Context) -> Result<Exit, CliErro
     let rows: Vec<AclProblemRow> = rows.into_iter().map(AclProblemRow::of).collect();
     let is_clean = rows.is_empty();
     let exit = context.show(&Report::of(rows))?;
-    Ok(if args.fail && !is_clean { Exit::CONDITION } else { exit })
+    Ok(if args.fail_on.fails_on_warning() && !is_clean { Exit::CONDITION } else { exit })
 }

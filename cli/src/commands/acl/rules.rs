@@ -163,7 +163,7 @@ impl RuleArgs {
         }
         if resources.is_empty() {
             return Err(CliError::usage("specify a resource")
-                .hint("use --topic, --group, --cluster, --txn, --token or --user"));
+                .hint("use --topic, --group, --cluster, --transactional-id, --token or --user"));
         }
         let needed = self.roles.operations();
         let mut subjects = Vec::new();
@@ -371,7 +371,7 @@ mod tests {
     #[test]
     fn roles_have_the_same_acls_as_in_kafkas_own_tool() {
         assert_eq!(
-            rules("--allow a --producer --idempotent --topic t --txn x").unwrap(),
+            rules("--allow a --producer --idempotent --topic t --transactional-id x").unwrap(),
             [
                 "allow User:a write on topic \"t\"",
                 "allow User:a create on topic \"t\"",
@@ -398,7 +398,7 @@ mod tests {
             ("--allow a --topic t", "specify an operation"),
             ("--allow a --op read", "specify a resource"),
             ("--allow a --op write --group g", "\"write\" is not an operation on a group"),
-            ("--allow a --consumer --txn x", "the role needs no access to a transactional-id"),
+            ("--allow a --consumer --transactional-id x", "the role needs no access to a transactional-id"),
         ] {
             assert_eq!(rules(line).unwrap_err().message, message, "{line}");
         }

@@ -6,7 +6,7 @@ use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigOp, ConfigTarget};
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::{edits, key_value};
+use crate::resource_configs::pairs::{PairFileArgs, edits, key_value};
 use crate::resource_configs::{get, set};
 use crate::selection::brokers::BrokerSet;
 
@@ -34,6 +34,12 @@ Examples:
     #[command(aliases = ["delete", "rm"])]
     #[command(after_help = "Examples:\n  kr broker config unset 1 log.cleaner.threads")]
     Unset(UnsetArgs),
+    /// Add items to list configs: KEY=ITEM,..
+    #[command(after_help = "Examples:\n  kr broker config append --default log.cleanup.policy=compact")]
+    Append(SetArgs),
+    /// Remove items from list configs: KEY=ITEM,..
+    #[command(after_help = "Examples:\n  kr broker config subtract --default log.cleanup.policy=compact")]
+    Subtract(SetArgs),
     /// Show configs that differ between brokers; exit code 3 if any do
     #[command(after_help = "Examples:\n  kr broker config diff\n  kr broker config diff 1 2")]
     Diff(DiffArgs),
@@ -59,12 +65,14 @@ pub struct GetArgs {
     select: get::SelectArgs,
 }
 
-/// Arguments of `kr broker config set`.
+/// Arguments of `kr broker config set`, `append` and `subtract`.
 #[derive(Debug, Args)]
 pub struct SetArgs {
     /// Broker id (not with --default), then KEY=VALUE pairs
-    #[arg(value_name = "[ID] KEY=VALUE", required = true)]
+    #[arg(value_name = "[ID] KEY=VALUE", required_unless_present = "file")]
     given: Vec<String>,
+    #[command(flatten)]
+    file: PairFileArgs,
     #[command(flatten)]
     all_brokers: BrokerArgs,
     #[command(flatten)]
@@ -105,20 +113,29 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
             }
             get::run(&targets, &args.select, Vec::new(), context).await
         }
-        ConfigCommand::Set(args) => {
-            let (target, given) = target(&args.given, args.all_brokers.default)?;
-            let pairs: Result<Vec<(String, String)>, String> =
-                given.iter().map(|text| key_value(text)).collect();
-            let edits = edits(&pairs.map_err(CliError::usage)?, ConfigOp::Set)?;
-            set::run(vec![(target, edits)], Vec::new(), args.change, context).await
-        }
+        ConfigCommand::Set(args) => change(&args, ConfigOp::Set, context).await,
+        ConfigCommand::Append(args) => change(&args, ConfigOp::Append, context).await,
+        ConfigCommand::Subtract(args) => change(&args, ConfigOp::Subtract, context).await,
         ConfigCommand::Unset(args) => {
             let (target, keys) = target(&args.given, args.all_brokers.default)?;
+            if keys.is_empty() {
+                return Err(CliError::usage("specify a config"));
+            }
             let edits = keys.iter().map(ConfigEdit::unset).collect();
             set::run(vec![(target, edits)], Vec::new(), args.change, context).await
         }
         ConfigCommand::Diff(args) => diff(&args, context).await,
     }
+}
+
+async fn change(args: &SetArgs, op: fn(String) -> ConfigOp, context: &mut Context) -> Result<Exit, CliError> {
+    let (target, given) = target(&args.given, args.all_brokers.default)?;
+    let pairs: Result<Vec<(String, String)>, String> = given.iter().map(|text| key_value(text)).collect();
+    let pairs = args.file.with_arguments(pairs.map_err(CliError::usage)?, context)?;
+    if pairs.is_empty() {
+        return Err(CliError::usage("specify a config"));
+    }
+    set::run(vec![(target, edits(&pairs, op)?)], Vec::new(), args.change, context).await
 }
 
 /// Returns the broker and the remaining arguments.
@@ -137,9 +154,6 @@ fn target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[String]
         }
         [] => return Err(CliError::usage("specify a broker")),
     };
-    if rest.is_empty() {
-        return Err(CliError::usage("specify a config"));
-    }
     Ok((target, rest))
 }
 

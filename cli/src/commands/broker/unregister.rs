@@ -53,7 +53,7 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     let is_active = node.is_some() && fenced != Some(true);
     if is_active && !args.even_active {
         return Err(CliError::new(Kind::Refused, format!("did not unregister broker {id}: it is running"))
-            .hint("stop it first, or use --even-active"));
+            .hint("stop it first, or use --unsafe"));
     }
     let lists_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     if args.change.dry_run && node.is_none() && lists_fenced {

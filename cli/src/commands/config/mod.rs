@@ -1,12 +1,10 @@
-//! `kr config`: configs of any resource.
+//! `kr config`: configs of any resource. Help shows `kr topic config` and its siblings instead.
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_ops::config::entity::Entity;
 
 use crate::commands::prelude::*;
-use crate::config::property_file;
-use crate::input::read_properties;
-use crate::resource_configs::pairs::{edits, key_value};
+use crate::resource_configs::pairs::{PairFileArgs, edits, key_value};
 use crate::resource_configs::{get, set};
 
 const EXAMPLES: &str = "\
@@ -15,7 +13,7 @@ Examples:
   kr config get broker/1 --all
   kr config set broker/default log.cleaner.threads=2
   kr config set topic/orders retention.ms=7d segment.bytes=512Mi
-  kr config set topic/orders --from-file orders.properties --dry-run
+  kr config set topic/orders --file orders.properties --dry-run
   kr config unset group/billing consumer.session.timeout.ms --dry-run";
 
 /// Verbs of `kr config`.
@@ -53,11 +51,10 @@ pub struct PairArgs {
     #[arg(value_name = "ENTITY")]
     entity: Entity,
     /// Keys with their new values
-    #[arg(value_name = "KEY=VALUE", required_unless_present = "from_file", value_parser = key_value)]
+    #[arg(value_name = "KEY=VALUE", required_unless_present = "file", value_parser = key_value)]
     pairs: Vec<(String, String)>,
-    /// Read more KEY=VALUE lines from a properties file; `-` is standard input
-    #[arg(long = "file", value_name = "FILE")]
-    from_file: Option<String>,
+    #[command(flatten)]
+    file: PairFileArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -90,16 +87,7 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
         ConfigCommand::Append(args) => (args, ConfigOp::Append),
         ConfigCommand::Subtract(args) => (args, ConfigOp::Subtract),
     };
-    let mut pairs = match &args.from_file {
-        Some(path) => property_file::parse(&read_properties(path, context)?),
-        None => Vec::new(),
-    };
-    // Arguments take precedence over the file.
-    pairs.retain(|(key, _)| args.pairs.iter().all(|(given, _)| given != key));
-    pairs.extend(args.pairs);
-    if pairs.is_empty() {
-        return Err(CliError::usage("the file contains no configs").hint("write KEY=VALUE lines"));
-    }
+    let pairs = args.file.with_arguments(args.pairs, context)?;
     let edits = edits(&pairs, op)?;
     set::run(vec![(args.entity.0, edits)], Vec::new(), args.change, context).await
 }

@@ -9,12 +9,13 @@ use kr_text::size::human_bytes;
 
 use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
+use crate::severity::FailOnWarningArgs;
 
 const EXAMPLES: &str = "\
 Examples:
   kr dev clients
   kr dev clients --since 1h -o json
-  kr dev clients --check --reset";
+  kr dev clients --fail-on warning --reset";
 
 /// Arguments of `kr dev clients`.
 #[derive(Debug, Args)]
@@ -27,9 +28,8 @@ pub struct ClientsArgs {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "15m")]
     since: Duration,
 
-    /// Exit with code 3 if there is a finding
-    #[arg(long)]
-    check: bool,
+    #[command(flatten)]
+    fail_on: FailOnWarningArgs,
 
     /// Afterwards, forget all findings, counts and disconnected clients
     #[arg(long)]
@@ -46,7 +46,7 @@ pub async fn run(args: ClientsArgs, context: &mut Context) -> Result<Exit, CliEr
         let forgotten = counted(list.forgotten, "disconnected client");
         context.warn(&format!("warning: the cluster has forgotten {forgotten}, because its table was full"));
     }
-    Ok(if args.check && has_findings { Exit::CONDITION } else { exit })
+    Ok(if args.fail_on.fails_on_warning() && has_findings { Exit::CONDITION } else { exit })
 }
 
 const COLUMNS: Columns<ClientReport> = &[

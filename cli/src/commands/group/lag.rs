@@ -21,7 +21,7 @@ Examples:
   kr group lag
   kr group lag billing --time
   kr group lag --topic orders -o json
-  kr group lag billing --partitions
+  kr group lag billing --per-partition
   kr group lag --time -o prometheus";
 
 /// Arguments of `kr group lag`.

@@ -49,7 +49,7 @@ async fn describe_directories(
     };
     if let Some(unknown) = wanted.iter().find(|id| !cluster.brokers.iter().any(|broker| broker.id == **id)) {
         return Err(CliError::failed(format!("there is no broker {unknown}"))
-            .hint("list the brokers with `kr cluster nodes`"));
+            .hint("list the brokers with `kr broker list`"));
     }
     if let Some(topics) = topics {
         let names: Vec<&str> = topics.iter().map(String::as_str).collect();

@@ -58,7 +58,7 @@ impl EvidenceArgs {
             ("--logs", &self.logs),
             ("--scan", &self.scan),
             ("--certificates", &self.certificates),
-            ("--kafka-release", &release),
+            ("--release", &release),
         ];
         options
             .into_iter()

@@ -109,7 +109,7 @@ impl InputArgs {
 }
 
 impl Inputs {
-    /// Replaces the default of `--target-mv` by the version of the migration that has begun.
+    /// Replaces the default of `--metadata-version` by the version of the migration that has begun.
     pub(super) fn adopt_version_in_use(&mut self) {
         if self.settings.metadata_version == Settings::default().metadata_version
             && let Some(level) = checks::version_in_use(&self.facts())

@@ -18,7 +18,7 @@ use crate::commands::prelude::*;
 /// Heading of these options.
 pub const HEADING: &str = "Input";
 
-/// Default of `--target-mv`.
+/// Default of `--metadata-version`.
 const DEFAULT_TARGET: &str = "3.9";
 
 /// Maximum number of paths in a warning.
@@ -254,9 +254,9 @@ impl TargetArgs {
         &self.target
     }
 
-    /// Returns `--target-mv` as a word of a command line, unless it has its default.
+    /// Returns `--metadata-version` as a word of a command line, unless it has its default.
     pub(super) fn words(&self) -> Option<String> {
-        (self.target != DEFAULT_TARGET).then(|| format!("--target-mv={}", self.target))
+        (self.target != DEFAULT_TARGET).then(|| format!("--metadata-version={}", self.target))
     }
 
     /// Planned setup of the migration.

@@ -114,7 +114,7 @@ const AFTER_HELP: &str = "\
 Examples:
   kr produce orders -K : < orders.txt
   kr consume orders -J | kr produce orders-copy -J --ignore partition
-  kr produce orders -f '%k\\t%T\\t%v\\n' --txn import-1 orders.tsv
+  kr produce orders -f '%k\\t%T\\t%v\\n' --transactional-id import-1 orders.tsv
   kr produce orders --encode < orders.jsonl
   kr produce images --file-per-record --file-key logo.png icon.png";
 

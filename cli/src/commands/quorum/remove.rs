@@ -71,7 +71,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
             left.majority()
         );
         return Err(CliError::new(Kind::Refused, message)
-            .hint("see `kr quorum status`; use --unsafe-majority to remove it anyway"));
+            .hint("see `kr quorum status`; use --unsafe to remove it anyway"));
     }
     let row = VoterRemoveRow {
         id: id.0,

@@ -19,7 +19,7 @@ use crate::selection::brokers::BrokerSet;
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
   kr reassign plan add 4 5 --by bytes --out plan.json
-  kr reassign plan set-rf 3 --topics orders,payments --out plan.json
+  kr reassign plan set-rf 3 --topic orders,payments --out plan.json
   kr reassign run plan.json --throttle 50MiB/s";
 
 /// Goals of a plan.
@@ -194,7 +194,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     let mut moves = command.moves(&plan_cluster).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
-            .hint("list the brokers with `kr cluster nodes`")
+            .hint("list the brokers with `kr broker list`")
     })?;
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
@@ -234,7 +234,7 @@ fn check_options(command: &PlanCommand) -> Result<(), CliError> {
     let weighs_data = options.by == BalanceArg::Bytes || options.max_move.or(options.throttle).is_some();
     match command {
         PlanCommand::SetRf { .. } if options.topics.is_empty() => {
-            Err(CliError::usage("specify the topics").hint("use --topics orders,payments"))
+            Err(CliError::usage("specify the topics").hint("use --topic orders,payments"))
         }
         PlanCommand::Leaders { .. } if weighs_data => Err(CliError::usage(
             "--by bytes, --max-move and --throttle have no effect: this plan moves no data",

@@ -116,7 +116,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let moves = replication(&plan_cluster, &names, factor, args.by.into()).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
-            .hint("list the brokers with `kr cluster nodes`")
+            .hint("list the brokers with `kr broker list`")
     })?;
     // If the cluster does not support the request, starting the reassignment reports the error.
     let under_way =

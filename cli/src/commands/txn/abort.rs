@@ -20,7 +20,7 @@ pub struct AbortArgs {
     /// Partition, as TOPIC-PARTITION
     #[arg(value_name = "PARTITION", value_parser = parse_partition)]
     partition: TopicPartition,
-    /// First offset of the transaction, see `kr txn producers`
+    /// First offset of the transaction, see `kr topic producers`
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
     start_offset: i64,
     /// Abort the transaction even if its coordinator is going to end it, or may be
@@ -75,8 +75,9 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         let offset = args.start_offset;
         CliError::failed(format!("no open transaction starts at offset {offset} of {topic_partition}")).hint(
             format!(
-                "list open transactions with `kr txn producers {}`",
-                kr_text::shell::operand(&topic_partition.to_string())
+                "list open transactions with `kr topic producers {} --partition {}`",
+                kr_text::shell::operand(&topic_partition.topic),
+                topic_partition.partition
             ),
         )
     })?;
@@ -108,11 +109,11 @@ fn check_hanging(open: &OpenTransaction) -> Result<(), CliError> {
         TransactionVerdict::Alive => {
             let id = open.transactional_id.as_deref().unwrap_or("unknown");
             Err(refused(format!("its coordinator (transactional id \"{id}\") will end it")).hint(
-                "stop its producer and let the transaction time out; --even-alive aborts it here, while it may still commit in other partitions",
+                "stop its producer and let the transaction time out; --unsafe aborts it here, while it may still commit in other partitions",
             ))
         }
         TransactionVerdict::Unknown(why) => Err(refused(format!("it may be alive: {why}")).hint(
-            "--even-alive aborts it without this check; if its producer then commits, these records are lost",
+            "--unsafe aborts it without this check; if its producer then commits, these records are lost",
         )),
     }
 }

@@ -250,7 +250,7 @@ pub(crate) fn check_disk_replacement(
             hints.push("bring the other voters back or add some; see `kr quorum status`".to_owned());
         }
     }
-    hints.push("to see what this loss does to the cluster, use --allow-data-loss".to_owned());
+    hints.push("to see what this loss does to the cluster, use --unsafe".to_owned());
     refuse_if_any(&format!("replace the disk of node {id}"), &reasons, hints)
 }
 

@@ -125,7 +125,7 @@ fn options(acl: &Acl) -> String {
     let resource = match acl.resource_type {
         ResourceType::Topic => named("--topic"),
         ResourceType::Group => named("--group"),
-        ResourceType::TransactionalId => named("--txn"),
+        ResourceType::TransactionalId => named("--transactional-id"),
         ResourceType::DelegationToken => named("--token"),
         ResourceType::User => named("--user"),
         ResourceType::Cluster | ResourceType::Other(_) => "--cluster".to_owned(),

@@ -16,7 +16,7 @@ fn refusal(why: &str) -> OpsError {
     OpsError::new(Kind::Refused, format!("did not apply the files, because they lock out this user: {why}"))
 }
 
-const OVERRIDE: &str = "if this is intended, or you are a super user, add --allow-lockout";
+const OVERRIDE: &str = "if this is intended, or you are a super user, add --unsafe";
 
 /// Fails if the changes of ACLs may take a right from this user that is needed to apply the files again.
 pub async fn check_acls(
@@ -58,7 +58,7 @@ pub fn check_credential(client: &Client, changes: &[Change], passwords: &Passwor
         }
         _ => None,
     });
-    lost.map_or(Ok(()), |why| Err(refusal(&why).hint("if this is intended, add --allow-lockout")))
+    lost.map_or(Ok(()), |why| Err(refusal(&why).hint("if this is intended, add --unsafe")))
 }
 
 /// Asks the brokers for the rights of this user.

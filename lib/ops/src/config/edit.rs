@@ -17,7 +17,6 @@ use kr_text::count::counted;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
 
-use super::entity::name_of;
 use super::key_change::{KeyChange, add_fallback, lacks_fallback};
 use super::throttle_keys::{DIRECTORY_RATE, RATES};
 use crate::change::{Plan, Risk};
@@ -162,8 +161,17 @@ fn is_throttle(key: &str) -> bool {
 }
 
 fn unknown_key(name: String, target: &ConfigTarget, key: &str) -> Failure {
+    let operand = shell::operand(&target.resource().1);
+    let command = match target {
+        ConfigTarget::Topic(_) => format!("`kr topic config get {operand} --all`"),
+        ConfigTarget::Group(_) => format!("`kr group config get {operand}`"),
+        ConfigTarget::Broker(_) => format!("`kr broker config get {operand} --all`"),
+        ConfigTarget::BrokerDefault => "`kr broker config get --default --all`".to_owned(),
+        ConfigTarget::BrokerLogger(_) => format!("`kr broker logger list {operand}`"),
+        ConfigTarget::ClientMetrics(_) => format!("`kr client-metrics describe {operand}`"),
+    };
     Failure::new("UNKNOWN_CONFIG", name, format!("{target} has no config \"{key}\""))
-        .hint(format!("list them with `kr config get {} --all`", shell::word(&name_of(target))))
+        .hint(format!("list them with {command}"))
 }
 
 /// Returns the edits that change something, by resource.

@@ -60,7 +60,7 @@ pub async fn require_all_replicas(
     match described.iter().find(|(_, dirs)| !dirs.as_ref().is_ok_and(|dirs| dirs.iter().all(is_known))) {
         Some((broker, _)) => {
             Err(OpsError::new(Kind::Refused, format!("cannot plan to empty broker {broker}: {hidden}"))
-                .hint("to move only some topics, name them with --topics"))
+                .hint("to move only some topics, name them with --topic"))
         }
         None => Ok(()),
     }

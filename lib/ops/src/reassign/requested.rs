@@ -28,7 +28,7 @@ pub fn check(
                     return Err(refused(format!(
                         "the plan puts {name} on broker {node}, which does not exist"
                     ))
-                    .hint("list the brokers with `kr cluster nodes`"));
+                    .hint("list the brokers with `kr broker list`"));
                 }
                 Some(broker)
                     if !broker.is_usable && !plan_cluster.partitions[name].replicas.contains(node) =>

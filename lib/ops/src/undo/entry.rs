@@ -32,7 +32,7 @@ pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEn
     match entries.len() {
         1 => Ok(entries.remove(0)),
         0 => Err(OpsError::failed(format!("there is no change \"{id}\" in the journal"))
-            .hint("list the changes with `kr undo list`")),
+            .hint("list the changes with `kr journal`")),
         count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))),
     }
 }
@@ -45,7 +45,7 @@ pub fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, OpsError> {
     let undo = entry.ended.as_ref().and_then(|ended| ended.undo.clone());
     undo.ok_or_else(|| {
         let message = format!("{} cannot be undone ({})", entry.id, entry.begun.action);
-        OpsError::failed(message).hint("list the changes that can be undone with `kr undo list`")
+        OpsError::failed(message).hint("`kr journal` shows which changes can be undone")
     })
 }
 
@@ -74,7 +74,7 @@ pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result
         let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
         return Err(OpsError::new(Kind::Refused, message)
             .hint(format!("compare the values with `kr undo show {}`", entry.id))
-            .hint("undo it anyway with --anyway"));
+            .hint("to undo it anyway, add --unsafe"));
     }
     Ok(())
 }

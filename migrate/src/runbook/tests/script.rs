@@ -65,7 +65,7 @@ fn credentials() -> Access {
         zookeeper: ZooKeeperAccess { jaas: some("zk.jaas"), ..ZooKeeperAccess::default() },
         encoder_secret: some("env:ENCODER"),
         waivers: some("waivers.toml"),
-        check_options: vec!["--kafka-release=3.9.2".to_owned()],
+        check_options: vec!["--release=3.9.2".to_owned()],
         controller_config: None,
     }
 }
@@ -112,7 +112,7 @@ fn checks_and_gates_get_the_files_the_secret_and_the_waivers() {
     ] {
         let wanted = format!(
             "kr migrate {command} --properties m/B-controllers/*.properties m/{brokers}/*.properties \
-             --waivers waivers.toml --kafka-release=3.9.2 --password-encoder-secret env:ENCODER "
+             --waivers waivers.toml --release=3.9.2 --password-encoder-secret env:ENCODER "
         );
         let calls = run_step(&runbook, step, "", &[]).calls;
         assert!(calls.iter().any(|call| call.starts_with(&wanted)), "{wanted} in {calls:#?}");

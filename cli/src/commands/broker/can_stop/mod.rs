@@ -200,7 +200,7 @@ async fn check(args: &CanStopArgs, context: &mut Context) -> Result<(StopVerdict
     // A mistyped id has no replicas, and would be safe to stop.
     if let Some(id) = stopped.difference(&evidence.nodes).next().filter(|_| evidence.gaps.is_empty()) {
         let error = CliError::failed(format!("the cluster has no broker or controller {id}"));
-        return Err(error.hint("list the nodes with `kr cluster nodes`"));
+        return Err(error.hint("list the nodes with `kr broker list` and `kr controller list`"));
     }
     Ok((StopVerdict::of(&evidence, &stopped, args.allow_unavoidable), evidence.gaps))
 }

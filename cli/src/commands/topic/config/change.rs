@@ -7,13 +7,14 @@ use kr_ops::config::key_change::KeyChange;
 
 use crate::commands::prelude::*;
 use crate::resource_configs::edit::{self, ConfigChangeRow};
-use crate::resource_configs::pairs;
+use crate::resource_configs::pairs::{self, PairFileArgs};
 use crate::selection::topics::TopicSelection;
 
 /// Examples of `kr topic config set`.
 pub const SET_EXAMPLES: &str = "\
 Examples:
   kr topic config set orders retention.ms=7d
+  kr topic config set orders --file orders.properties
   kr topic config set orders payments retention.ms=1d cleanup.policy=compact --dry-run";
 
 /// Arguments of `kr topic config set`, `append` and `subtract`: topics, and keys with values. An argument with a `=` is
@@ -23,6 +24,8 @@ pub struct PairArgs {
     /// Topics, then KEY=VALUE pairs
     #[arg(value_name = "TOPIC.. KEY=VALUE..", required = true)]
     given: Vec<String>,
+    #[command(flatten)]
+    file: PairFileArgs,
     #[command(flatten)]
     rest: RestArgs,
 }
@@ -145,7 +148,7 @@ pub async fn run_pairs(
             None => names.push(given.clone()),
         }
     }
-    let edits = pairs::edits(&pairs, op)?;
+    let edits = pairs::edits(&args.file.with_arguments(pairs, context)?, op)?;
     if edits.is_empty() {
         return Err(CliError::usage("specify KEY=VALUE"));
     }

@@ -21,7 +21,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr topic create orders -p 6 -r 3 -C retention.ms=86400000
   kr topic create orders-copy --like orders
-  kr topic create --from-file topics.yaml --if-not-exists --dry-run
+  kr topic create --file topics.yaml --if-not-exists --dry-run
   kr topic create audit --assign 1:2,2:3";
 
 /// Arguments of `kr topic create`.
@@ -139,7 +139,7 @@ async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<N
     let own: BTreeMap<String, String> = args.configs.iter().cloned().collect();
     if let Some(file) = &args.from_file {
         if !args.names.is_empty() {
-            return Err(CliError::usage("use either topic names or --from-file"));
+            return Err(CliError::usage("use either topic names or --file"));
         }
         let mut topics = topic_file::read_file(file, context)?;
         for topic in &mut topics {

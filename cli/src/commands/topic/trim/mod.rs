@@ -29,7 +29,7 @@ Examples:
   kr topic trim orders --to -7d --dry-run
   kr topic trim orders --to 1000 -p 0
   kr topic trim orders --to end --yes
-  kr topic trim --from-file offsets.json --yes";
+  kr topic trim --file offsets.json --yes";
 
 /// Arguments of `kr topic trim`.
 #[derive(Debug, Args)]
@@ -156,7 +156,7 @@ async fn targets(
     };
     if let Some(file) = &args.from_file {
         if !args.topics.is_empty() || args.topics.is_pattern() {
-            return Err(CliError::usage("use either topic names or --from-file"));
+            return Err(CliError::usage("use either topic names or --file"));
         }
         let text = read_text(file, context)?;
         let mut targets = target::read_file(&text)
