@@ -31,13 +31,13 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup target add "$MACHINE-apple-darwin"
-      - run: cargo build --profile dist --locked -p kr --target "$MACHINE-apple-darwin"
+      - run: cargo build --release --locked -p kr --target "$MACHINE-apple-darwin"
       - name: Create the archive
         run: |
           name=kr-${GITHUB_REF_NAME#v}-$MACHINE-macos
           mkdir -p "$name"/{bin,share/man/man1,share/doc/kr,share/bash-completion/completions}
           mkdir -p "$name"/share/{zsh/site-functions,fish/vendor_completions.d}
-          cp "target/$MACHINE-apple-darwin/dist/kr" "$name/bin"
+          cp "target/$MACHINE-apple-darwin/release/kr" "$name/bin"
           cp man/*.1 "$name/share/man/man1"
           cp README.md LICENSE-* "$name/share/doc/kr"
           cp completions/kr.bash "$name/share/bash-completion/completions/kr"

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use kr_collections::CollectMap as _;
+
 /// Environment variables and the directories derived from them.
 #[derive(Clone, Debug, Default)]
 pub struct Environment {
@@ -24,7 +26,7 @@ impl Environment {
             Some((name, value.ok()?))
         };
         Self {
-            variables: std::env::vars_os().filter_map(text).collect(),
+            variables: std::env::vars_os().filter_map(text).collect_map(),
             current_dir: std::env::current_dir().ok(),
             system_config: Some(PathBuf::from("/etc/kr/config.toml")),
         }
@@ -32,7 +34,7 @@ impl Environment {
 
     /// Creates an environment with exactly these variables.
     pub fn of(variables: impl IntoIterator<Item = (String, String)>) -> Self {
-        Self { variables: variables.into_iter().collect(), ..Self::default() }
+        Self { variables: variables.into_iter().collect_map(), ..Self::default() }
     }
 
     /// Sets the current directory.

@@ -19,7 +19,10 @@ fn invariants_hold_under_faults() {
     let mut changes = [0; 3];
     for seed in 0..SEEDS {
         let report = run(seed, Mode::Within, None);
-        assert_eq!(report.failure, None, "seed {seed}: cargo run -p kr-tests --bin kr-sim -- --seed {seed}");
+        assert_eq!(
+            report.failure, None,
+            "seed {seed}: cargo run --profile test -p kr-tests --bin kr-sim -- --seed {seed}"
+        );
         empty += u64::from(report.records == 0);
         changes[0] += report.voter_changes;
         changes[1] += report.replaced_disks;
@@ -36,7 +39,7 @@ fn cluster_recovers_after_faults_beyond_its_guarantees() {
         let report = run(seed, Mode::Beyond, None);
         assert_eq!(
             report.failure, None,
-            "seed {seed}: cargo run -p kr-tests --bin kr-sim -- --seed {seed} --beyond"
+            "seed {seed}: cargo run --profile test -p kr-tests --bin kr-sim -- --seed {seed} --beyond"
         );
         assert!(report.records > 0, "seed {seed} wrote nothing");
     }

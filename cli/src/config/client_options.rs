@@ -2,6 +2,7 @@
 
 use kr_client::Options;
 use kr_client::options::{OptionsError, Secret, properties, registry};
+use kr_collections::CollectMap as _;
 use kr_ops::error::Kind;
 
 use super::paths::PathBase;
@@ -44,7 +45,7 @@ impl Config {
         let variables =
             lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
         if options.security.protocol().is_sasl() {
-            options.security.sasl_mut().aws.variables = variables.collect();
+            options.security.sasl_mut().aws.variables = variables.collect_map();
         }
         let unsupported = options.security.sasl().unsupported.iter();
         let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();

@@ -5,6 +5,7 @@
 
 use std::cmp::Ordering;
 
+use kr_collections::OrderBy as _;
 use schemars::Schema;
 use serde_json::{Map, Value};
 
@@ -130,7 +131,7 @@ impl ItemFields {
     pub(super) fn order(&self, field: &str, is_descending: bool) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.items.len()).collect();
         let value = |index: usize| resolve(&self.items[index], field);
-        order.sort_by(|a, b| compare(value(*a), value(*b), is_descending));
+        order.order_by(|a, b| compare(value(*a), value(*b), is_descending));
         order
     }
 

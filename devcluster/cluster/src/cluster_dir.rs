@@ -17,6 +17,8 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kr_collections::OrderBy as _;
+
 use rustix::fs::{FlockOperation, flock};
 
 use crate::error::UpError;
@@ -178,7 +180,7 @@ impl ClusterDir {
             let mut names: Vec<_> =
                 fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
             // Without the state file, the other entries would look like foreign files.
-            names.sort_by_key(|name| name != state_file::FILE_NAME);
+            names.order_by_key(|name| name != state_file::FILE_NAME);
             names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
             fs::remove_dir(moving)?;
         }

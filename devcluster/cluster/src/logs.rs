@@ -8,6 +8,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_node::Level;
 use kr_server::LogSink;
 
@@ -117,7 +118,7 @@ pub struct Reader {
 impl Reader {
     /// Creates a reader for these logs.
     pub fn new(dir: PathBuf, names: impl IntoIterator<Item = String>) -> Self {
-        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect() }
+        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect_map() }
     }
 
     /// Returns all complete lines that were not returned before, sorted by time. A missing log counts as empty.
@@ -142,7 +143,7 @@ impl Reader {
             lines.extend(text.lines().map(|text| LogLine { text: text.to_owned(), source: source.clone() }));
         }
         // The sort is stable, so lines of one log with equal times keep their order.
-        lines.sort_by(|a, b| a.text.get(..24).cmp(&b.text.get(..24)));
+        lines.order_by(|a, b| a.text.get(..24).cmp(&b.text.get(..24)));
         Ok(lines)
     }
 }

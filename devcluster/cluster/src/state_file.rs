@@ -9,6 +9,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use kr_client::private_file::write_private_unsynced;
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_node::{Listeners, Profile, Roles};
 use serde::{Deserialize, Serialize};
 
@@ -261,7 +262,7 @@ impl State {
             first.filter(|_| node.roles.is_broker()).and_then(|first| (first..=u16::MAX).find(is_free));
         state.advertised_ports.extend(port.map(|port| (node.id, port)));
         state.nodes.push(node);
-        state.nodes.sort_by_key(|node| node.id);
+        state.nodes.order_by_key(|node| node.id);
         state
     }
 
@@ -278,7 +279,7 @@ impl State {
         let has_ports = self.advertise.as_ref().is_some_and(|advertise| advertise.port.is_some());
         let port =
             |broker: &NodeState| Some((broker.id, self.advertised(broker.id).filter(|_| has_ports)?.1));
-        Self { advertised_ports: self.brokers().filter_map(port).collect(), ..self.clone() }
+        Self { advertised_ports: self.brokers().filter_map(port).collect_map(), ..self.clone() }
     }
 
     /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use kr_collections::CollectMap as _;
 use kr_coordinator::ForcedRebalance;
 use kr_log::LogError;
 use kr_metadata::image::ResourceType;
@@ -230,7 +231,7 @@ impl Node {
                 applied: self.quorum.applied(),
                 directory: self.quorum.raft.directory(),
                 kraft_version: self.quorum.raft.kraft_version(),
-                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect(),
+                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect_map(),
             },
             active_controller: self.is_active_controller(),
             controller: self.controller_status(),

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::leader_hint::NodeEndpoint;
@@ -79,7 +80,7 @@ impl Topic {
     pub fn of(topic: &MetadataResponseTopic) -> Option<Self> {
         let name = topic.name.as_ref()?.as_str().to_owned();
         let mut partitions: Vec<Partition> = topic.partitions.iter().map(Partition::of).collect();
-        partitions.sort_by_key(|partition| partition.id);
+        partitions.order_by_key(|partition| partition.id);
         partitions.dedup_by_key(|partition| partition.id);
         let id = Some(TopicId(topic.topic_id)).filter(|id| !id.is_zero());
         Some(Self { name, id, is_internal: topic.is_internal, partitions })
@@ -204,7 +205,7 @@ fn brokers(response: &MetadataResponse) -> BTreeMap<NodeId, Broker> {
         let rack = broker.rack.as_ref().map(|rack| rack.as_str().to_owned());
         Some((id, Broker { id, address, rack }))
     };
-    response.brokers.iter().filter_map(broker).collect()
+    response.brokers.iter().filter_map(broker).collect_map()
 }
 
 /// Combines two versions of a topic. Each partition is taken from the version with the higher leader epoch.

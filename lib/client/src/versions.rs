@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
 use kr_wire::messages::ApiVersionsResponse;
 
 /// Feature of the cluster, such as `metadata.version`.
@@ -45,7 +46,7 @@ impl NodeVersions {
                 Some(key.max_version_level);
         }
         Self {
-            ranges: ranges.collect(),
+            ranges: ranges.collect_map(),
             features: features.into_values().collect(),
             finalized_epoch: (response.finalized_features_epoch >= 0)
                 .then_some(response.finalized_features_epoch),

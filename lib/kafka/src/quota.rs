@@ -11,6 +11,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
+
 /// Entity that a quota applies to: names by type (`user`, `client-id`, `ip`). `None` means the default for all entities
 /// without their own quota.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -120,7 +122,7 @@ fn candidates(subject: QuotaSubject<'_>) -> Vec<(QuotaEntity, &'static str)> {
 
 fn entity(parts: &[(&str, Option<&str>)]) -> QuotaEntity {
     let part = |(kind, name): &(&str, Option<&str>)| ((*kind).to_owned(), name.map(str::to_owned));
-    QuotaEntity(parts.iter().map(part).collect())
+    QuotaEntity(parts.iter().map(part).collect_map())
 }
 
 fn first<'a>(

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kr_collections::OrderBy as _;
+
 use crate::event::Change;
 use crate::format::counted;
 use crate::snapshot::{Known, ObservedValue, UnknownReason};
@@ -81,7 +83,7 @@ pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
     if let Some(text) = unsteady(cluster) {
         add(Severity::Warning, false, text);
     }
-    alarms.sort_by_key(|alarm| std::cmp::Reverse(alarm.severity));
+    alarms.order_by_key(|alarm| std::cmp::Reverse(alarm.severity));
     alarms
 }
 

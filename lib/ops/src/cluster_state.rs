@@ -9,6 +9,7 @@ use kr_client::admin::{
     ResourceType, TopicPartition,
 };
 use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
+use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 
 use crate::manifest::plan::ClusterState;
@@ -137,7 +138,7 @@ async fn topics(
         };
         (topic.name.clone(), Topic::assigned(topic.partitions.iter().map(replicas).collect()))
     };
-    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect();
+    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect_map();
     let targets: Vec<ConfigTarget> =
         topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
     for (target, configs) in
@@ -145,7 +146,7 @@ async fn topics(
     {
         let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
         if let Some(topic) = topics.get_mut(&target.resource().1) {
-            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect());
+            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect_map());
         }
     }
     Ok(topics)
@@ -175,7 +176,7 @@ async fn users(client: &Client) -> Result<BTreeMap<String, User>, Error> {
         let credentials = credentials?.into_iter().filter_map(|credential| {
             Some((ScramMechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
         });
-        users.insert(name, User { credentials: credentials.collect(), password: None });
+        users.insert(name, User { credentials: credentials.collect_map(), password: None });
     }
     Ok(users)
 }

@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
+use kr_collections::OrderBy as _;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -276,7 +277,7 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     for ((id, broker), draft) in brokers.iter().zip(&drafts) {
         files.extend(of_broker(broker, draft.clone(), *id, &cluster, mask));
     }
-    files.sort_by_key(|file| (file.stage, file.id));
+    files.order_by_key(|file| (file.stage, file.id));
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
     Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })

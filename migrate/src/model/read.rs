@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
+
 use crate::tree::{Node, Tree};
 
 /// Problem of a ZooKeeper node that Kafka cannot read or migrate.
@@ -38,5 +40,5 @@ pub(super) fn children<T>(
         let read = optional(tree, &path, |node| read(node, &path)).expect("it was listed");
         (name.to_owned(), read)
     };
-    tree.children(parent).map(child).collect()
+    tree.children(parent).map(child).collect_map()
 }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::CollectMap as _;
+
 use crate::checks::Verdict;
 use crate::java;
 use crate::model::{Controller, MigrationNode, Model, Read};
@@ -59,7 +61,7 @@ impl ZooKeeper {
         Self {
             controller: model.controller.clone(),
             migration: model.migration.clone(),
-            brokers: model.brokers.keys().filter_map(broker).collect(),
+            brokers: model.brokers.keys().filter_map(broker).collect_map(),
             leftover_brokers: model.leftover_brokers.keys().cloned().collect(),
             assigned: tree.get("/brokers/topics").map(|_| model.replicas().map(|id| id.0).collect()),
             topics_without_id: nameless.map(|(name, _)| name.clone()).collect(),

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use kr_collections::OrderBy as _;
 use kr_kafka::features::{version_level, version_name};
 use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
@@ -116,7 +117,7 @@ pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
             found.push(trouble);
         }
     }
-    found.sort_by_key(|trouble| trouble.urgency);
+    found.order_by_key(|trouble| trouble.urgency);
     found
 }
 
@@ -126,7 +127,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     let last = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
     let (Some(verdict), Some(last)) = (&facts.verdict, last) else { return Vec::new() };
     let mut findings: Vec<&Finding> = verdict.at_least(Severity::Error, last).collect();
-    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
+    findings.order_by_key(|finding| std::cmp::Reverse(finding.severity()));
     let mut found: Vec<(Trouble, usize)> = Vec::new();
     for finding in findings {
         let Finding { check, symptom, .. } = finding;

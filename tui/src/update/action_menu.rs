@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use kr_client::admin::{TopicPartition, is_open_transaction};
+use kr_collections::OrderBy as _;
 use kr_monitor::lab::Fault;
 use kr_wire::ids::NodeId;
 
@@ -33,7 +34,7 @@ pub fn offers(model: &Model) -> Vec<ActionEntry> {
         let obstacle = forbidden(model, offer.level);
         offer.obstacle = obstacle.or(offer.obstacle.take());
     }
-    offers.sort_by_key(|offer| offer.level);
+    offers.order_by_key(|offer| offer.level);
     offers
 }
 

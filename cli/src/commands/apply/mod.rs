@@ -6,6 +6,7 @@
 use std::path::PathBuf;
 
 use kr_client::undo::UndoData;
+use kr_collections::CollectMap as _;
 use kr_ops::apply::passwords::{Passwords, declared, users_of};
 use kr_ops::apply::positions::located;
 use kr_ops::apply::{note_omissions, own_access, review, send};
@@ -159,7 +160,7 @@ async fn carry_out(
     let changes = &planned.changes;
     let operations = review::operations(changes);
     let active = users_of(changes).into_iter().filter(|user| !passwords::is_passive(loaded, user));
-    let sources = active.map(|user| (user, declared(loaded, user).unwrap_or_default())).collect();
+    let sources = active.map(|user| (user, declared(loaded, user).unwrap_or_default())).collect_map();
     let mut plan = review::review(&client, planned, &operations, &sources, context).await?;
     let losses = review::deleted_topics(&client, changes).await?;
     if args.change.dry_run {

@@ -13,6 +13,7 @@ use kr_client::{
     Chunk, Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan,
     StartAt,
 };
+use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 
 use super::run::Run;
@@ -74,10 +75,10 @@ pub async fn records(
         }
     }
     found.ends =
-        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect();
+        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect_map();
     let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
-        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect();
+        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect_map();
     if count == 0 {
         return Ok(found);
     }

@@ -8,6 +8,7 @@ use kr_client::Options;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
+use kr_collections::OrderBy as _;
 use kr_text::causes::with_causes;
 use tokio::task::JoinSet;
 
@@ -238,7 +239,7 @@ async fn all(addresses: Vec<(Address, Option<i32>)>, options: &Options) -> Vec<B
         });
     }
     let mut done: Vec<(usize, BrokerProbe)> = tasks.join_all().await;
-    done.sort_by_key(|(index, _)| *index);
+    done.order_by_key(|(index, _)| *index);
     done.into_iter().map(|(_, probed)| probed).collect()
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use kr_collections::CollectMap as _;
 use kr_interchange::ForeignSettings;
 
 use super::set_option::Property;
@@ -26,7 +27,7 @@ impl ForeignSettingsArgs {
     pub(super) fn read(&self, context: &mut Context) -> Result<Vec<Property>, CliError> {
         let variables =
             context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let variables = variables.collect();
+        let variables = variables.collect_map();
         let mut sources: Vec<_> =
             self.server_properties.iter().map(|path| ForeignSettings::of_file(path, &variables)).collect();
         sources.extend(self.from_env.then(|| ForeignSettings::of_variables(variables)));

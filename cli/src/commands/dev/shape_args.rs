@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use kr_collections::CollectMap as _;
 use kr_devcluster::{
     AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_feature_level, too_few_brokers,
     without_effect,
@@ -178,7 +179,7 @@ impl ShapeArgs {
             }),
             node_ids: sorted_ids(self.node_ids.as_ref()),
             controller_ids: sorted_ids(self.controller_ids.as_ref()),
-            feature_levels: self.feature_levels().into_iter().collect(),
+            feature_levels: self.feature_levels().into_iter().collect_map(),
             log_dirs: self.log_dirs,
             racks: self.racks.clone(),
             listen: self.listen,
@@ -188,7 +189,7 @@ impl ShapeArgs {
                 ProfileArg::Real => Profile::Real,
             }),
             properties: set_option::of_node(&self.set, None),
-            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect(),
+            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect_map(),
             topics: self.topics.clone(),
             registry: self.registry.choice(),
             ..Spec::default()
@@ -210,7 +211,7 @@ impl ShapeArgs {
 
 /// Names the properties that the nodes accept but ignore.
 pub(super) fn note_unused_properties(properties: &[Property], context: &mut Context) {
-    let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect();
+    let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect_map();
     match without_effect(&properties).collect::<Vec<_>>().as_slice() {
         [] => {}
         [name] => context.note(&format!("property {name} has no effect here")),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::CommittedOffset;
+use kr_collections::CollectMap as _;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
 use kr_ops::group::reset::plan::RequestedPosition;
@@ -69,8 +70,10 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
             risk = Risk::Lossy;
         }
         let position = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
-        let positions =
-            copied.iter().map(|(partition, committed)| (partition.clone(), position(committed))).collect();
+        let positions = copied
+            .iter()
+            .map(|(partition, committed)| (partition.clone(), position(committed)))
+            .collect_map();
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     let (mut changes, more) = changes::plan(&client, wanted).await;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use kr_client::admin::{AclOperation, GroupType, Listing, Offsets};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_ops::denied;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes;
@@ -133,5 +134,5 @@ fn undo_data(rows: &[GroupDeleteRow], offsets: &BTreeMap<String, Offsets>) -> Op
             offsets.iter().map(|(partition, committed)| offset_before(partition, Some(committed), None));
         Some((row.group.clone(), before.collect()))
     };
-    combine_undo_data(rows.iter().filter_map(back).collect())
+    combine_undo_data(rows.iter().filter_map(back).collect_map())
 }

@@ -11,6 +11,7 @@ use kr_client::health::{
     GroupEvidence, GroupFinding, GroupObservation, RecordLookup, needs_third_observation,
 };
 use kr_client::{Client, Error};
+use kr_collections::CollectMap as _;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::report::{Failure, Report, successes};
 use kr_text::duration::parse_duration;
@@ -189,7 +190,7 @@ async fn watch(
     let silent = unconfirmed::find_unconfirmed_state(client).await.brokers;
     let first = observe(client, names, &silent, &BTreeMap::new(), failures).await?.into_iter();
     let mut cases: BTreeMap<String, GroupEvidence> =
-        first.map(|(name, seen)| (name, GroupEvidence::of(seen.clone(), seen))).collect();
+        first.map(|(name, seen)| (name, GroupEvidence::of(seen.clone(), seen))).collect_map();
     for is_third in [false, true] {
         let is_wanted = |case: &GroupEvidence| match is_third {
             true => needs_third_observation(&case.first, &case.second),
@@ -228,5 +229,5 @@ async fn observe(
             .and_then(|(group, positions)| Ok(GroupObservation::new(at_ms, group, positions?, previous)));
         (name, seen)
     });
-    Ok(successes(observed, failures).into_iter().collect())
+    Ok(successes(observed, failures).into_iter().collect_map())
 }

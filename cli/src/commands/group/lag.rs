@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_client::admin::{ConsumedPartitions, OffsetSpec, Position, Positions, Subscription, TopicPartition};
+use kr_collections::CollectMap as _;
 use kr_ops::group::record_times::record_times;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -219,7 +220,7 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
     let only = (!topics.is_empty()).then_some(topics.as_slice());
     let consumed = successes(client.consumed_partitions(&groups, only).await?, &mut report.failures);
     let is_wanted = |(_, found): &(_, ConsumedPartitions)| !found.is_empty() || !args.pick.names.is_empty();
-    let consumed = consumed.into_iter().filter(is_wanted).collect();
+    let consumed = consumed.into_iter().filter(is_wanted).collect_map();
     let groups = client.positions(consumed, args.time).await;
     let times = if args.time { Times::look_up(&client, &groups).await } else { Times::default() };
     for (group, positions) in groups {

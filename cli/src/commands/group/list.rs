@@ -4,6 +4,7 @@
 //! group. Topics and lag are requested only if a filter needs them.
 
 use kr_client::admin::GroupListing;
+use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::select::Pattern;
@@ -210,7 +211,7 @@ async fn learn_lag(
     let subscriptions = client.subscriptions(&listed).await;
     let consumed =
         client.consumed_partitions(&subscriptions, topic.as_ref().map(std::slice::from_ref)).await?;
-    let consumed = successes(consumed, failures).into_iter().collect();
+    let consumed = successes(consumed, failures).into_iter().collect_map();
     let positions = client.positions(consumed, false).await;
     rows.retain_mut(|row| {
         let Some(positions) = positions.get(&row.group) else { return false };

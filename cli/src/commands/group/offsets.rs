@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{AclOperation, GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_ops::denied;
 use kr_ops::group::changeable::ChangeableGroup;
 use kr_ops::group::reset::changes;
@@ -104,7 +105,7 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     };
     let selected: Offsets =
-        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect();
+        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect_map();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
     let plan = plan(&args.group, &report.items);
@@ -178,7 +179,7 @@ async fn delete_offsets(
         Err(error) => return all(error),
     };
     let errors: BTreeMap<String, Error> =
-        outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?))).collect();
+        outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?))).collect_map();
     let failure = |partition: &TopicPartition| {
         Some((partition.clone(), Failure::of(partition.to_string(), errors.get(&*partition.topic)?)))
     };

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_text::local_time::show_time;
@@ -98,7 +99,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         .hint("list its offsets with `kr group describe`"));
     }
     let partitions: ConsumedPartitions =
-        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
+        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), true).await;
     let mut spans = Vec::new();
     for (topic_partition, position) in found.into_values().flatten() {
@@ -185,7 +186,7 @@ async fn rows(
             });
         }
     }
-    rows.sort_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
+    rows.order_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
     // There may be no record at the committed offset. The group continues with the next existing one.
     let mut seen = BTreeSet::new();
     for row in rows.iter_mut().filter(|row| !row.done) {

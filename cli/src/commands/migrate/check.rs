@@ -1,5 +1,6 @@
 //! `kr migrate check`: runs checks for problems that would affect a migration.
 
+use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Check, Verdict};
 use kr_migrate::phase::PROGRESS_CHECKS;
@@ -102,7 +103,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         })?;
     }
     let mut found: Vec<Finding> = verdict.findings.iter().map(Finding::from).collect();
-    found.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+    found.order_by_key(|finding| std::cmp::Reverse(finding.severity));
     let exit = context.show(&Report::of(found))?;
     note_skipped(&verdict, context);
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
+use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Finding};
 use kr_migrate::source::dump::Dump;
@@ -182,7 +183,7 @@ fn changes(before: &[SavedFinding], now: Vec<SavedFinding>) -> Vec<FindingChange
         FindingChange { news, finding }
     });
     let mut changes: Vec<FindingChange> = found.chain(gone).collect();
-    changes.sort_by_key(|change| (change.news, std::cmp::Reverse(change.finding.severity)));
+    changes.order_by_key(|change| (change.news, std::cmp::Reverse(change.finding.severity)));
     changes
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigTarget, LogDir};
 use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, Route};
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_migrate::phase::Node;
 use kr_migrate::source::kafka::{KafkaLogDir, KafkaNode, Mode};
 use kr_text::causes::with_causes;
@@ -37,7 +38,7 @@ pub(super) async fn versions(client: &Client, nodes: Vec<(Option<NodeId>, Addres
         });
     }
     let mut nodes = asked.join_all().await;
-    nodes.sort_by_key(|node| (node.id, node.address.clone()));
+    nodes.order_by_key(|node| (node.id, node.address.clone()));
     nodes
 }
 
@@ -46,8 +47,10 @@ fn node(id: Option<NodeId>, address: &Address, versions: &NodeVersions) -> Kafka
     KafkaNode {
         address: address.to_string(),
         id,
-        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect(),
-        features: features.filter_map(|feature| Some((feature.name.clone(), feature.finalized?))).collect(),
+        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect_map(),
+        features: features
+            .filter_map(|feature| Some((feature.name.clone(), feature.finalized?)))
+            .collect_map(),
         is_migration_ready: versions.is_migration_ready,
         ..KafkaNode::default()
     }
@@ -67,9 +70,9 @@ pub(super) async fn settings(
     let reported = described.into_iter().filter_map(|(target, entries)| {
         let ConfigTarget::Broker(id) = target else { return None };
         let entries = entries.ok()?.into_iter().filter_map(|entry| Some((entry.name, entry.value?)));
-        Some((id, entries.collect()))
+        Some((id, entries.collect_map()))
     });
-    reported.collect()
+    reported.collect_map()
 }
 
 /// Returns true if the cluster was specified on the command line, and not only in the configuration.

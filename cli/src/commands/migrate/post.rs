@@ -1,6 +1,7 @@
 //! `kr migrate post`: lists the remaining tasks after a migration.
 
 use jiff::Timestamp;
+use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::Facts;
 use kr_migrate::convert::Settings;
@@ -71,7 +72,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
     let mut rows = left(&facts);
-    rows.sort_by_key(|row| std::cmp::Reverse(row.severity));
+    rows.order_by_key(|row| std::cmp::Reverse(row.severity));
     let is_unfinished = rows.first().is_some_and(|row| row.severity == Severity::Blocker);
     let exit = context.show(&Report::of(rows))?;
     Ok(if is_unfinished { Exit::CONDITION } else { exit })

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use kr_collections::CollectMap as _;
 use kr_kafka::properties::Properties;
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
@@ -30,7 +31,7 @@ impl PropertiesArgs {
         let paths = expand(&self.node_files)
             .map_err(|error| error.hint("specify the server.properties of every broker"))?;
         let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let shell: Variables = shell.collect();
+        let shell: Variables = shell.collect_map();
         let failed = |error| CliError::failed("cannot read the settings of the nodes").caused_by(error);
         let mut nodes = Vec::new();
         for path in paths {

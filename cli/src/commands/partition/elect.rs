@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
+use kr_collections::CollectMap as _;
 use kr_ops::partition::election::{ExpectedResult, election_failure, leaders, predict_result};
 use kr_ops::topic::measure;
 use kr_text::whole::Whole;
@@ -132,7 +133,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         let mut results: BTreeMap<String, _> = results
             .into_iter()
             .map(|(topic_partition, result)| (topic_partition.to_string(), result))
-            .collect();
+            .collect_map();
         for row in report.items.iter_mut().filter(|row| row.outcome == ElectionOutcome::Planned) {
             let name = row.name();
             let error = results.get(&name).and_then(|result| result.as_ref().err());

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::{Error, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_ops::reassign::active_throttles::find_throttles;
 use kr_ops::reassign::ids;
 use kr_ops::review::cancellation::{check_elections, remaining_in_sync, warn_of_min_isr};
@@ -96,7 +97,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         report.record(refused, Item::name);
     }
     change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
-        let wanted: BTreeMap<_, _> = under_way.keys().map(|name| (name.clone(), None)).collect();
+        let wanted: BTreeMap<_, _> = under_way.keys().map(|name| (name.clone(), None)).collect_map();
         let results = client.alter_reassignments(&wanted).await?.into_iter();
         let mut results: Vec<_> = results.map(|(name, result)| (name.to_string(), result)).collect();
         let is_finished = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);

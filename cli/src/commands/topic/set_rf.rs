@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_client::cluster_view::Topic;
+use kr_collections::CollectMap as _;
 use kr_ops::reassign::execution::{ExecutionOptions, start_reassignments, undo_data};
 use kr_ops::reassign::plan::{Move, PlanCluster, RequestedReplicas, replication};
 use kr_ops::reassign::plan_cluster;
@@ -183,7 +184,7 @@ async fn carry_out(
         interval: POLL_INTERVAL,
     };
     let work = reassignment::execution(how, client, moves, plan_cluster, context);
-    Ok(work.carry_out(&wanted.collect(), context).await?.failures)
+    Ok(work.carry_out(&wanted.collect_map(), context).await?.failures)
 }
 
 async fn select_topics(

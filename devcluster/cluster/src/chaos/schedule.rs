@@ -17,6 +17,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use kr_collections::OrderBy as _;
 use kr_node::{Api, ErrorName, FaultAction, FaultRule, Selector, Source};
 use kr_text::duration::show_duration;
 use kr_wire::api::ApiKey;
@@ -140,7 +141,7 @@ impl Schedule {
         let mut steps = round.steps;
         steps.retain(|step| self.kinds.contains(&step.kind));
         // The earlier of two rules decides, so an outage must be added before the faults that wait behind it.
-        steps.sort_by_key(|step| (step.at, step.kind));
+        steps.order_by_key(|step| (step.at, step.kind));
         steps
     }
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use kr_collections::OrderBy as _;
+
 use super::resolve::{ROLE_POLL, ROLE_TIMEOUT};
 use crate::cluster::Cluster;
 use crate::cluster::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
@@ -24,7 +26,7 @@ impl Cluster {
         }
         // A broker that is cut off may still consider itself the coordinator of a group.
         let mut snapshots = self.snapshots().await;
-        snapshots.sort_by_key(|snapshot| std::cmp::Reverse(snapshot.cut_off.len()));
+        snapshots.order_by_key(|snapshot| std::cmp::Reverse(snapshot.cut_off.len()));
         let mut groups = BTreeMap::new();
         for snapshot in &snapshots {
             let forced = force_on(snapshot, None).await.unwrap_or_default();

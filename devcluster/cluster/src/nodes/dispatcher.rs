@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_collections::CollectMap as _;
 use kr_node::Level;
 use kr_server::{Exit, LogSink};
 use tokio::sync::{broadcast, mpsc, oneshot};
@@ -106,7 +107,7 @@ impl Dispatcher {
         commands: mpsc::WeakSender<Command>,
         notices: broadcast::Sender<Notice>,
     ) -> Self {
-        let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect();
+        let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect_map();
         let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
         Self { site, hosts, faults: Faults::default(), commands, waiting: Vec::new(), notices, log }
     }

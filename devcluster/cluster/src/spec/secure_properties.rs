@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use kr_client::options::jaas;
+use kr_collections::CollectMap as _;
 use kr_kafka::listener::split_name;
 
 use crate::spec::secure_mode::{ADMIN, SecureMode};
@@ -89,7 +90,7 @@ fn common(mode: SecureMode, dir: &Path) -> Properties {
         ("ssl.principal.mapping.rules", "RULE:^CN=([^,]+).*$/$1/,DEFAULT".to_owned()),
         (AUTHORIZER, "org.apache.kafka.metadata.authorizer.StandardAuthorizer".to_owned()),
     ];
-    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect_map()
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::alter_client_quotas_request as request;
 use kr_wire::messages::alter_client_quotas_response::{EntityData, EntryData};
@@ -73,7 +74,7 @@ impl Controller {
         let known: &[(&str, bool)] = if key[0].0 == IP { &OF_ADDRESSES } else { &OF_CLIENTS };
         // If a quota occurs twice, the last value applies, as in Kafka.
         let operations: BTreeMap<&str, &request::OpData> =
-            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect();
+            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect_map();
         let mut records = Vec::new();
         for (name, operation) in operations {
             let Some((_, is_whole)) = known.iter().find(|(known, _)| *known == name) else {

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 
@@ -33,7 +34,7 @@ impl Liveness {
         let session = |b: &Broker| {
             (b.id, Session { epoch: b.epoch, ends: ends(b), metadata_offset: -1, shutdown_offset: None })
         };
-        self.sessions = image.brokers().map(session).collect();
+        self.sessions = image.brokers().map(session).collect_map();
     }
 
     /// Removes all sessions.

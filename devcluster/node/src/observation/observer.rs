@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_collections::CollectMap as _;
 use kr_log::Piece;
 use kr_metadata::image::Image;
 use kr_wire::frame::Frame;
@@ -43,7 +44,7 @@ impl Observer {
     pub(crate) fn learn_topic_names(&mut self, image: &Image, offset: Offset) {
         if self.detail >= ObservedDetail::Trace && self.names_offset.replace(offset) != Some(offset) {
             self.topic_names =
-                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect());
+                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect_map());
         }
     }
 

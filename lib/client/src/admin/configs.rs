@@ -5,6 +5,7 @@ use std::fmt;
 
 use kafka_protocol::messages::DescribeConfigsRequest;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::wire_enum;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -195,7 +196,8 @@ impl Client {
                 }
                 (answered, _) => answered?,
             };
-            let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), *target)).collect();
+            let asked: BTreeMap<_, _> =
+                targets.iter().map(|target| (target.resource(), *target)).collect_map();
             for result in answer.response.results {
                 let key = (result.resource_type, result.resource_name.as_str().to_owned());
                 let Some(target) = asked.get(&key) else { continue };
@@ -241,7 +243,7 @@ fn entries(target: &ConfigTarget, result: DescribeConfigsResult) -> Result<Vec<C
     let what = target.attempt("describe the configs of");
     check_code(what, result.error_code, result.error_message.as_ref())?;
     let mut entries: Vec<ConfigEntry> = result.configs.into_iter().map(entry).collect();
-    entries.sort_by(|a, b| a.name.cmp(&b.name));
+    entries.order_by(|a, b| a.name.cmp(&b.name));
     Ok(entries)
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
+use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -150,7 +151,7 @@ impl Client {
         limit: RetryLimit,
     ) -> BoxFuture<'a, FoundOffsets> {
         Box::pin(async move {
-            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
+            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect_map();
             let tries = RetryLoop::new(self, "look up offsets");
             self.learn_topics(partitions.keys()).await;
             let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
@@ -220,7 +221,7 @@ impl Client {
             Ok(answer) => {
                 let topics = answer.response.topics;
                 let mut results: BTreeMap<_, _> =
-                    by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).collect();
+                    by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).collect_map();
                 for (partition, _) in partitions {
                     let result = match results.remove(&partition) {
                         Some(result) => found_offset(&partition, &result),
@@ -267,7 +268,7 @@ impl Client {
             let refusal = refused(&partition, ErrorCode::UNSUPPORTED_VERSION);
             (partition, Err(refusal))
         };
-        Vec::into_iter(too_new).map(unsupported).collect()
+        Vec::into_iter(too_new).map(unsupported).collect_map()
     }
 }
 

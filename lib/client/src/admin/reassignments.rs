@@ -9,6 +9,7 @@ use kafka_protocol::messages::list_partition_reassignments_request::ListPartitio
 use kafka_protocol::messages::{
     AlterPartitionReassignmentsRequest, BrokerId, ListPartitionReassignmentsRequest,
 };
+use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
@@ -73,7 +74,7 @@ impl Client {
             let what = format!("reassign {name}");
             (name, check_code(what, result.error_code, result.error_message.as_ref()))
         };
-        let mut results: BTreeMap<_, _> = results.map(result).collect();
+        let mut results: BTreeMap<_, _> = results.map(result).collect_map();
         for name in wanted.keys() {
             results.entry(name.clone()).or_insert_with(|| {
                 let reason = "the response does not contain it".to_owned();
@@ -136,5 +137,5 @@ fn ongoing_reassignments(
         };
         (name, reassignment)
     });
-    found.collect()
+    found.collect_map()
 }

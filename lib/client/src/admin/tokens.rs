@@ -7,6 +7,7 @@ use kafka_protocol::messages::{
     CreateDelegationTokenRequest, DescribeDelegationTokenRequest, ExpireDelegationTokenRequest,
     RenewDelegationTokenRequest,
 };
+use kr_collections::OrderBy as _;
 
 use super::wire_text;
 use crate::Client;
@@ -135,7 +136,7 @@ impl Client {
             hmac: token.hmac,
         });
         let mut tokens: Vec<DelegationToken> = tokens.collect();
-        tokens.sort_by(|a, b| a.id.cmp(&b.id));
+        tokens.order_by(|a, b| a.id.cmp(&b.id));
         Ok(tokens)
     }
 

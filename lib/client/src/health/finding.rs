@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kr_collections::OrderBy as _;
 use kr_text::count::counted;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
@@ -183,7 +184,7 @@ pub fn diagnose(
     for id in replication.replicas.iter().copied().filter(is_missing) {
         findings.push(Finding { broker: Some(id), cause: Cause::of(&facts(id)) });
     }
-    findings.sort_by_key(Finding::confidence);
+    findings.order_by_key(Finding::confidence);
     findings
 }
 

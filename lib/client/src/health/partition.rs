@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::admin::{Reassignment, TopicPartition};
@@ -95,7 +96,12 @@ impl AddedReplicas {
 
 impl From<&BTreeMap<TopicPartition, Reassignment>> for AddedReplicas {
     fn from(under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
-        Self(under_way.iter().map(|(partition, moving)| (partition.clone(), moving.adding.clone())).collect())
+        Self(
+            under_way
+                .iter()
+                .map(|(partition, moving)| (partition.clone(), moving.adding.clone()))
+                .collect_map(),
+        )
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::admin::{LogBatch, TopicPartition};
+use kr_collections::OrderBy as _;
 use kr_wire::batch::{Batch, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
@@ -121,7 +122,7 @@ impl LogState {
         self.changed.clear();
         self.gone.clear();
         let mut topics: Vec<_> = self.topics.iter().map(|(id, topic)| self.columns(*id, topic)).collect();
-        topics.sort_unstable_by(|left, right| left.name.cmp(&right.name));
+        topics.order_by(|left, right| left.name.cmp(&right.name));
         snapshot::Topics { is_complete: true, topics, gone: Vec::new() }
     }
 
@@ -134,7 +135,7 @@ impl LogState {
         }
         let topic = |id: &TopicId| Some(self.columns(*id, self.topics.get(id)?));
         let mut topics: Vec<_> = changed.iter().filter_map(topic).collect();
-        topics.sort_unstable_by(|left, right| left.name.cmp(&right.name));
+        topics.order_by(|left, right| left.name.cmp(&right.name));
         // A topic that was deleted and recreated still exists.
         let is_back = |name: &Arc<str>| topics.iter().any(|topic| topic.name == *name);
         let gone = gone.into_iter().filter(|name| !is_back(name)).collect();
@@ -152,7 +153,7 @@ impl LogState {
                 last_known: Ok(row.last_known.to_vec()),
             })
             .collect();
-        found.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+        found.order_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 
@@ -170,7 +171,7 @@ impl LogState {
         };
         let mut found: Vec<OngoingReassignment> =
             self.reassignments.partitions().filter_map(moving).collect();
-        found.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+        found.order_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 

@@ -11,6 +11,7 @@ use kr_client::health::{
     RecordLookup,
 };
 use kr_client::{Client, Error};
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -72,7 +73,7 @@ impl GroupWatch {
     pub(super) fn others(&self, displayed: &[Arc<str>]) -> Vec<Arc<str>> {
         let mut others: Vec<&Group> =
             self.listed.iter().filter(|group| !displayed.contains(&group.id)).collect();
-        others.sort_by_key(|group| (group.state.as_deref() == Some("Empty"), &group.id));
+        others.order_by_key(|group| (group.state.as_deref() == Some("Empty"), &group.id));
         let mut partitions = 0;
         let has_room = |group: &&Group| {
             let latest = self.histories.get(&group.id).and_then(GroupHistory::latest);
@@ -166,7 +167,7 @@ impl GroupRequest {
 pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
     let (findings, seen) = (case.findings(), &case.second);
     let indexes: BTreeMap<&str, usize> =
-        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect();
+        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect_map();
     let owner = |owner: &PartitionOwner| {
         let member = *indexes.get(owner.member.as_str())?;
         Some(ReportedOwner { member, since: owner.since, is_former: owner.is_former })

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::connection::probe::{self, Step};
 use kr_client::{Address, Client, Error, Route, Topics};
+use kr_collections::OrderBy as _;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::MetadataResponse;
@@ -95,7 +96,7 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         let is_missing = |known: &&Broker| !info.brokers.iter().any(|broker| broker.id == known.id);
         let fenced = known.iter().filter(is_missing).map(|known| Broker { is_fenced: true, ..known.clone() });
         brokers.extend(fenced);
-        brokers.sort_by_key(|broker| broker.id);
+        brokers.order_by_key(|broker| broker.id);
     }
     let zookeeper_controller = if has_quorum { None } else { info.controller };
     Ok(Cluster {
@@ -345,7 +346,7 @@ async fn epoch_starts(
             });
         }
     }
-    epochs.sort_by_key(|known| std::cmp::Reverse(known.epoch));
+    epochs.order_by_key(|known| std::cmp::Reverse(known.epoch));
     Ok(epochs)
 }
 

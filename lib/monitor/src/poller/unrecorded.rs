@@ -8,6 +8,7 @@ use kr_client::admin::{
     AclFilter, ConfigEntry, ConfigSource, ConfigTarget, Listing, TransactionFilter, is_open_transaction,
 };
 use kr_client::{Client, ErrorCode};
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::NodeId;
 
 use super::convert;
@@ -21,7 +22,7 @@ const DESCRIBED_MAX: usize = 2_000;
 pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Readers {
     let (listed, gap) = super::diagnosis::listed_groups(client, brokers, silent).await;
     let subscriptions = client.subscriptions(&listed).await;
-    let types = subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
+    let types = subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
     let offsets = client.offsets_of_groups(&types).await;
     let mut readers = Readers { gap, ..Readers::default() };
     for (id, subscription) in &subscriptions {
@@ -49,7 +50,7 @@ pub async fn configs(client: &Client, topic: Arc<str>) -> EffectiveConfigs {
     };
     let configs = match client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await {
         Ok(mut entries) => {
-            entries.sort_by_key(|entry| entry.source != ConfigSource::Topic);
+            entries.order_by_key(|entry| entry.source != ConfigSource::Topic);
             Ok(entries.into_iter().map(config).collect())
         }
         Err(error) => Err(convert::gap(&error)),
@@ -66,7 +67,7 @@ pub async fn transactions(client: &Client, selected: Option<&str>) -> Known<Tran
         return Err(convert::gap(error));
     }
     let mut wanted: Vec<_> = listed.transactions.iter().collect();
-    wanted.sort_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
+    wanted.order_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
     wanted.truncate(DESCRIBED_MAX);
     let (described, undescribed) = client.describe_listed_transactions(&wanted).await;
     let hidden = client.hidden(Listing::TransactionalIds).await;

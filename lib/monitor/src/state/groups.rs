@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_client::admin::TotalLag;
 use kr_client::health::{Since, StuckRebalance};
+use kr_collections::OrderBy as _;
 use serde::{Deserialize, Serialize};
 
 use super::age::DETAILS_CURRENT;
@@ -115,7 +116,7 @@ impl ClusterState {
     }
 
     pub(super) fn observe_group_list(&mut self, mut seen: ObservedValue<(Vec<Group>, Vec<UnknownReason>)>) {
-        seen.value.0.sort_by(|a, b| a.id.cmp(&b.id));
+        seen.value.0.order_by(|a, b| a.id.cmp(&b.id));
         for group in &seen.value.0 {
             group.state.iter().for_each(|state| self.end_stuck_rebalance(&group.id, state));
         }

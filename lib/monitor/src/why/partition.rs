@@ -2,6 +2,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_client::health::{self, BlockingTransaction, BrokerState, Cause, Finding, ReplicaFacts, Replication};
+use kr_collections::OrderBy as _;
 use kr_text::count::counted;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
@@ -41,7 +42,7 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
         explanations.push(not_preferred(cluster, topic_partition, &partition));
     }
     // The reason for a missing leader comes first.
-    explanations.sort_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
+    explanations.order_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
     explanations
 }
 

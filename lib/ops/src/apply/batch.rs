@@ -9,6 +9,7 @@ use kr_client::admin::{
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, ConfigsBefore, QuotaBefore, TopicBefore, UndoData};
 use kr_client::{Client, Error};
+use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 
 use super::passwords::Passwords;
@@ -214,7 +215,7 @@ impl Batch<'_> {
                 let ids = results
                     .iter()
                     .filter_map(|(name, new)| Some((name.clone(), new.as_ref().ok()?.id?.to_string())));
-                self.topic_ids = ids.collect();
+                self.topic_ids = ids.collect_map();
                 rejected(results, Object::Topic)
             }
             Stage::Configs => {
@@ -230,7 +231,7 @@ impl Batch<'_> {
             Stage::Replicas => {
                 let wanted =
                     self.moves.iter().map(|change| (change.partition.clone(), Some(change.to.clone())));
-                let results = client.alter_reassignments(&wanted.collect()).await?;
+                let results = client.alter_reassignments(&wanted.collect_map()).await?;
                 rejected(results, |partition| Object::Topic(partition.topic.to_string()))
             }
             Stage::DeleteTopics => {
@@ -259,7 +260,7 @@ impl Batch<'_> {
             Stage::CreateTopics => {
                 let with_id =
                     |topic: &NewTopic| (topic.name.clone(), self.topic_ids.get(&topic.name).cloned());
-                UndoData::DeleteTopics { topics: requests.new_topics.iter().map(with_id).collect() }
+                UndoData::DeleteTopics { topics: requests.new_topics.iter().map(with_id).collect_map() }
             }
             Stage::Configs => UndoData::Configs { resources: requests.configs.into_values().collect() },
             Stage::Quotas => UndoData::Quotas { quotas: requests.quotas },

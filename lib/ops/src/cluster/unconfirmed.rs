@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
+use kr_collections::CollectMap as _;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
@@ -75,7 +76,7 @@ pub async fn versions(
             (id, answer)
         });
     }
-    asked.join_all().await.into_iter().collect()
+    asked.join_all().await.into_iter().collect_map()
 }
 
 /// Formats a timeout with a precision of a tenth of a second.

@@ -13,6 +13,7 @@ use kr_client::admin::{
 use kr_client::safety::Operation;
 use kr_client::undo::{ConfigsBefore, UndoData};
 use kr_client::{Client, Route};
+use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
@@ -268,7 +269,7 @@ async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &m
     loop {
         let described = client.describe_all_configs(&targets, WITH_SYNONYMS).await.unwrap_or_default();
         let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
-            described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect();
+            described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect_map();
         if configs.len() < targets.len() {
             observer.warn("the change was accepted, but the new values cannot be read back".to_owned());
             report.items.clone_from(&foreseen);

@@ -14,6 +14,7 @@ use kr_client::health::{
 };
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
+use kr_collections::CollectMap as _;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -226,7 +227,7 @@ impl Evidence {
         }
         let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
         self.eligible =
-            eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect();
+            eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map();
     }
 
     async fn read_configs(&mut self, client: &Client, data: Data, targets: &[ConfigTarget]) {
@@ -247,7 +248,7 @@ impl Evidence {
                     && (entry.source == ConfigSource::Topic || matches!(target, ConfigTarget::Broker(_)));
                 Some((entry.name, Setting { value: entry.value?, is_own }))
             });
-            let settings = settings.collect();
+            let settings = settings.collect_map();
             match target {
                 ConfigTarget::Broker(id) => drop(self.broker_configs.insert(id, settings)),
                 ConfigTarget::Topic(name) => drop(self.topic_configs.insert(name, settings)),

@@ -15,6 +15,7 @@ mod settings;
 use std::collections::BTreeSet;
 
 use kr_client::Client;
+use kr_collections::OrderBy as _;
 
 use self::check::{Check, Finding};
 use self::evidence::Evidence;
@@ -63,7 +64,7 @@ pub async fn examine(client: &Client, checks: &[&'static Check]) -> Result<Diagn
         let symptoms = (check.rule.judge)(&evidence).into_iter();
         findings.extend(symptoms.map(|symptom| Finding { check, symptom, waived: None }));
     }
-    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
+    findings.order_by_key(|finding| std::cmp::Reverse(finding.severity()));
     let (skipped, failures) = evidence.gaps.skipped(checks);
     Ok(Diagnosis {
         findings,

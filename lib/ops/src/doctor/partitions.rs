@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::Cause;
+use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
@@ -217,7 +218,7 @@ fn of_topics(evidence: &Evidence, is_so: impl Fn(&Evidence, &Topic) -> bool) -> 
 
 fn one_rack(evidence: &Evidence) -> Vec<Symptom> {
     let racks: BTreeMap<NodeId, &str> =
-        evidence.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect();
+        evidence.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect_map();
     let all: BTreeSet<&str> = racks.values().copied().collect();
     if all.len() < 2 {
         return Vec::new();
@@ -254,7 +255,8 @@ fn leaders_not_preferred(evidence: &Evidence) -> Vec<Symptom> {
 
 /// Reports brokers with at least 50 percent and 10 partitions more than the average.
 fn skew(evidence: &Evidence, nodes: impl Fn(&Partition) -> Vec<NodeId>, verb: &str) -> Vec<Symptom> {
-    let mut counts: BTreeMap<NodeId, usize> = evidence.in_service().map(|broker| (broker.id, 0)).collect();
+    let mut counts: BTreeMap<NodeId, usize> =
+        evidence.in_service().map(|broker| (broker.id, 0)).collect_map();
     for (_, partition) in evidence.partitions() {
         for node in nodes(partition) {
             if let Some(count) = counts.get_mut(&node) {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
@@ -52,12 +53,12 @@ pub async fn replicas(
     partitions: &[TopicPartition],
     silent: &BTreeSet<NodeId>,
 ) -> Replicas {
-    let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+    let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
     let partition = |topic_partition: &TopicPartition| {
         known.get(&*topic_partition.topic).and_then(|topic| topic.partition(topic_partition.partition))
     };
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
-        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect(),
+        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect_map(),
         Err(_) => BTreeMap::new(),
     };
     let listed = client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>();
@@ -89,7 +90,7 @@ pub async fn replicas(
         }
         Some((topic_partition.clone(), rows))
     };
-    partitions.iter().filter_map(seen).collect()
+    partitions.iter().filter_map(seen).collect_map()
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use kr_client::health::{
     self, BlockingTransaction, BrokerState, Cause, Finding, MinIsr, ReplicaFacts, Replication,
 };
+use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -282,7 +283,7 @@ impl Facts {
                 add(Confidence::Certain, Some(NodeId(*broker)), finding);
             }
         }
-        lines.sort_by_key(|line| line.confidence);
+        lines.order_by_key(|line| line.confidence);
         lines
     }
 }

@@ -10,6 +10,7 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_client::health::Replication;
 use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -136,7 +137,7 @@ impl PlanExecution<'_> {
             .iter()
             .filter(|change| change.from != change.to)
             .map(|change| (change.partition.clone(), Some(change.to.clone())))
-            .collect();
+            .collect_map();
         let mut started: Vec<&Move> = wave.iter().collect();
         if !request.is_empty() {
             let results = self.client.alter_reassignments(&request).await?;
@@ -200,7 +201,7 @@ impl PlanExecution<'_> {
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let sent: BTreeMap<&TopicPartition, &RequestedReplicas> =
-            wave.iter().filter_map(|change| wanted.get_key_value(&change.partition)).collect();
+            wave.iter().filter_map(|change| wanted.get_key_value(&change.partition)).collect_map();
         let brokers: BTreeSet<NodeId> =
             sent.values().flat_map(|wanted| wanted.directories.keys().copied()).collect();
         if brokers.is_empty() {
@@ -281,7 +282,7 @@ impl PlanExecution<'_> {
         names.dedup();
         let deadline = Instant::now() + SHOWN_WITHIN;
         loop {
-            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect();
+            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect_map();
             let replicas = |change: &&Move| {
                 let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
                 Some(topic.partition(change.partition.partition)?.replicas.clone())
@@ -346,6 +347,6 @@ pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
 /// Starts the reassignments without waiting for them. Returns the failures.
 pub async fn start_reassignments(client: &Client, moves: &[Move]) -> Result<Vec<Failure>, OpsError> {
     let wanted: BTreeMap<TopicPartition, Option<Vec<NodeId>>> =
-        moves.iter().map(|change| (change.partition.clone(), Some(change.to.clone()))).collect();
+        moves.iter().map(|change| (change.partition.clone(), Some(change.to.clone()))).collect_map();
     Ok(failures(client.alter_reassignments(&wanted).await?))
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
+use kr_collections::CollectMap as _;
 
 use super::min_isr;
 use crate::error::OpsError;
@@ -17,12 +18,12 @@ pub async fn remaining_in_sync(
 ) -> Result<BTreeMap<TopicPartition, usize>, OpsError> {
     let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
     names.dedup();
-    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect_map();
     let in_sync = |(name, moving): (&TopicPartition, &Reassignment)| {
         let partition = topics.get(&*name.topic)?.as_ref().ok()?.partition(name.partition)?;
         Some((name.clone(), partition.isr.iter().filter(|id| !moving.adding.contains(id)).count()))
     };
-    Ok(under_way.iter().filter_map(in_sync).collect())
+    Ok(under_way.iter().filter_map(in_sync).collect_map())
 }
 
 /// Warns if the replicas that will be deleted are needed for writes with acks=all.

@@ -6,6 +6,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{TopicBefore, UndoData};
+use kr_collections::CollectMap as _;
 
 /// Returns the definitions of topics for `kr undo`, which cannot restore records.
 pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> {
@@ -18,7 +19,7 @@ pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> 
         before.push(TopicBefore {
             name: topic.name.clone(),
             replicas: replicas.collect(),
-            configs: own.filter_map(|config| Some((config.name, config.value?))).collect(),
+            configs: own.filter_map(|config| Some((config.name, config.value?))).collect_map(),
         });
     }
     Some(UndoData::CreateTopics { topics: before })

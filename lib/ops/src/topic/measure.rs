@@ -10,6 +10,7 @@ use kr_client::admin::{ConfigDetail, ConfigTarget, FoundOffset, LogDirs, OffsetS
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::MinIsr;
 use kr_client::{Client, Route};
+use kr_collections::CollectMap as _;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -49,7 +50,7 @@ pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetS
     let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
         Some((partition, found.ok()?.offset?))
     };
-    found.into_iter().filter_map(known).collect()
+    found.into_iter().filter_map(known).collect_map()
 }
 
 /// Start and end offsets of partitions.
@@ -157,7 +158,7 @@ pub async fn min_isr_by_name<'a>(
     let known = |(name, values): (String, BTreeMap<String, String>)| {
         Some((name, MinIsr { configured: values.get(MIN_ISR[0])?.parse().ok()?, is_capped }))
     };
-    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect()
+    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect_map()
 }
 
 /// Returns true if the brokers never require more in-sync replicas than a partition has.
@@ -183,7 +184,7 @@ pub async fn config_values(
     let mut known = BTreeMap::new();
     for (target, configs) in described.unwrap_or_default() {
         let values = configs.into_iter().flatten().filter_map(|config| Some((config.name, config.value?)));
-        known.insert(target.resource().1, values.collect());
+        known.insert(target.resource().1, values.collect_map());
     }
     known
 }

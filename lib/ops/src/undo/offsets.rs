@@ -6,6 +6,7 @@ use std::fmt::Display;
 use kr_client::admin::{AclOperation, NewOffset, TopicPartition};
 use kr_client::undo::OffsetBefore;
 use kr_client::{Client, Error};
+use kr_collections::CollectMap as _;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
 use super::value::RestoredValue;
@@ -69,7 +70,7 @@ pub async fn predict_failures(client: &Client, groups: &OffsetsByGroup<'_>) -> V
     let unreadable =
         failures(denied::topics(client, &Vec::from_iter(topics), AclOperation::Read, verb).await);
     let unreadable: BTreeMap<&str, &Failure> =
-        unreadable.iter().map(|failure| (failure.target.as_str(), failure)).collect();
+        unreadable.iter().map(|failure| (failure.target.as_str(), failure)).collect_map();
     for (group, offsets) in groups {
         failed.extend(offsets.iter().filter_map(|offset| {
             let failure = (*unreadable.get(offset.topic.as_str())?).clone();

@@ -6,6 +6,7 @@ use kr_client::Client;
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_collections::CollectMap as _;
 use kr_text::local_time::show_rfc3339;
 
 use super::offsets::topic_partition;
@@ -137,7 +138,7 @@ async fn reassignment(
             RequestedReplicas { replicas: nodes(&partition.before), directories: BTreeMap::new() },
         )
     };
-    let wanted = partitions.iter().map(previous).collect();
+    let wanted = partitions.iter().map(previous).collect_map();
     let plan_cluster = describe_cluster(client, observer).await?;
     requested::check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;

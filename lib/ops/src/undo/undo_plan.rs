@@ -6,6 +6,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::safety::Operation;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
@@ -38,7 +39,7 @@ pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
     match undo {
         UndoData::GroupOffsets { group, offsets } => [(group.as_str(), offsets.as_slice())].into(),
         UndoData::OffsetsOfGroups { groups } => {
-            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect()
+            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect_map()
         }
         _ => OffsetsByGroup::new(),
     }
@@ -128,7 +129,7 @@ impl UndoPlan {
             UndoData::Assignment { partitions } => {
                 let wanted =
                     partitions.iter().map(|partition| (name(partition), Some(nodes(&partition.before))));
-                failures(client.alter_reassignments(&wanted.collect()).await?)
+                failures(client.alter_reassignments(&wanted.collect_map()).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => match is_dry_run {
                 true => offsets::predict_failures(client, &offsets_of(undo)).await,

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::Range;
 use std::sync::Arc;
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::display::FoundRecord;
@@ -232,14 +233,14 @@ impl Page {
         let mut records: Vec<_> =
             self.partitions.values().flat_map(|scan| scan.matches.values()).cloned().collect();
         if self.partitions.len() > 1 {
-            records.sort_by_key(|record| record.timestamp_ms);
+            records.order_by_key(|record| record.timestamp_ms);
         }
         records
     }
 
     /// Returns the offsets of each partition whose matches are all on the page.
     pub fn covered(&self) -> BTreeMap<PartitionId, Range<Offset>> {
-        self.partitions.iter().map(|(id, scan)| (*id, scan.covered())).collect()
+        self.partitions.iter().map(|(id, scan)| (*id, scan.covered())).collect_map()
     }
 
     /// Returns true if the logs have offsets before the page.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use kr_collections::OrderBy as _;
 use prost_reflect::text_format::FormatOptions;
 use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, Value};
 
@@ -152,7 +153,7 @@ fn aggregate(message: &DynamicMessage) -> String {
                 let (key_kind, value_kind) =
                     (entry.map_entry_key_field().kind(), entry.map_entry_value_field().kind());
                 let mut entries: Vec<_> = map.iter().collect();
-                entries.sort_by_key(|(key, _)| *key);
+                entries.order_by_key(|(key, _)| *key);
                 parts.extend(entries.into_iter().map(|(key, value)| {
                     let (key, value) = (literal(&key_kind, &key.clone().into()), literal(&value_kind, value));
                     format!("{name}: {{ key: {key}, value: {value} }}")

@@ -137,7 +137,7 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
         for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
             let given =
                 layer.get(&key).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty());
-            if given.clone().all(|name| is_local(name)) {
+            if given.clone().all(is_local) {
                 continue;
             }
             let local: BTreeSet<&str> =

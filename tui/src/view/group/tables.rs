@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use kr_client::admin::{TopicPartition, TotalLag};
 use kr_client::health::{Since, is_rebalancing};
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use kr_monitor::state::{GroupTrack, lag};
@@ -140,7 +141,7 @@ impl<'a> GroupTables<'a> {
     fn member_rows(&self, rows: Range<usize>) -> DataTable {
         let (theme, group_epoch) = (self.theme, self.track.latest.value.epoch);
         let mut order: Vec<(usize, &GroupMember)> = self.members().iter().enumerate().collect();
-        order.sort_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
+        order.order_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
         let mut lags: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
         for partition in self.partitions.iter() {
             partition
@@ -195,7 +196,7 @@ fn offset_of<'a>(track: &'a GroupTrack, partition: &TopicPartition) -> Option<&'
 fn unreported(track: &GroupTrack) -> Vec<PartitionReport> {
     let detail = &track.latest.value;
     let mut owners: BTreeMap<&TopicPartition, Vec<ReportedOwner>> =
-        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect();
+        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect_map();
     for (member, assigned) in detail.members.iter().map(|member| &member.assigned).enumerate() {
         let owner = ReportedOwner { member, since: Since::default(), is_former: false };
         assigned.iter().for_each(|partition| owners.entry(partition).or_default().push(owner));

@@ -8,6 +8,7 @@ mod tasks;
 use std::collections::BTreeMap;
 
 use kr_client::admin::{GroupDescription, GroupMember, Position, Positions, Subscription, TopicPartition};
+use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 
 use super::select::GroupSelection;
@@ -174,7 +175,7 @@ async fn describe(
         }
     }
     let subscriptions: BTreeMap<String, Subscription> =
-        groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect();
+        groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect_map();
     let mut consumed = BTreeMap::new();
     for (name, found) in client.consumed_partitions(&subscriptions, None).await? {
         match found {

@@ -10,6 +10,7 @@ use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::health::{AddedReplicas, BlockingTransaction, MinIsr, Replication};
 use kr_client::{Error, ErrorClass, Route};
+use kr_collections::CollectMap as _;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::partition::observe::{self, ReplicaRow, Replicas};
 use kr_ops::partition::reasons::{Evidence, Facts, ReplicaObservations, State};
@@ -275,8 +276,8 @@ impl Cluster {
         Self {
             settings,
             rates,
-            eligible: eligible.filter_map(|(partition, e)| Some((partition, e.eligible?))).collect(),
-            adding: adding.map(|(partition, reassignment)| (partition, reassignment.adding)).collect(),
+            eligible: eligible.filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map(),
+            adding: adding.map(|(partition, reassignment)| (partition, reassignment.adding)).collect_map(),
             sick,
             common,
             is_controller_silent: is_controller_silent && !silent.is_empty(),
@@ -308,7 +309,7 @@ async fn settings(client: &Client, topics: &[&str]) -> BTreeMap<String, Settings
         };
         (name, settings)
     };
-    config_values(client, targets, KEYS).await.into_iter().map(settings).collect()
+    config_values(client, targets, KEYS).await.into_iter().map(settings).collect_map()
 }
 
 /// Returns the follower throttles by broker.
@@ -320,7 +321,7 @@ async fn rates(client: &Client, brokers: BTreeSet<NodeId>) -> BTreeMap<i32, u64>
         let rate = values.get(RATE)?.parse::<u64>().ok().filter(|rate| *rate < i64::MAX.unsigned_abs())?;
         Some((broker.parse().ok()?, rate))
     };
-    rates.into_iter().filter_map(rate).collect()
+    rates.into_iter().filter_map(rate).collect_map()
 }
 
 /// Returns the number of under-replicated partitions, and the brokers that all of them are missing. Pure.

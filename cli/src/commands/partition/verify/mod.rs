@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
+use kr_collections::CollectMap as _;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::measure::{Ends, ReplicaBytes, config_values};
 use kr_text::size::human_bytes;
@@ -120,7 +121,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
     let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
     let topics: BTreeMap<&str, &Topic> =
-        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
     let partition = |topic_partition: &TopicPartition| {
         topics.get(&*topic_partition.topic)?.partition(topic_partition.partition)
     };
@@ -197,7 +198,7 @@ fn left_out(rows: &[PartitionVerifyRow]) -> Vec<Failure> {
 async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String, String> {
     let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
     let configs = config_values(client, targets, &["cleanup.policy"]).await.into_iter();
-    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect()
+    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect_map()
 }
 
 /// Comparison of a partition.

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_client::undo::UndoData;
+use kr_collections::CollectMap as _;
 use kr_ops::manifest::config_value::in_kafkas_unit;
 use kr_ops::review::topics::{creation_plan, warn_of_min_isr};
 use kr_ops::topic::creation::{self, require_numbers};
@@ -127,7 +128,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             }
         }
         let created = report.items.iter().filter(|row| !row.existed);
-        let topics = created.map(|row| (row.name.clone(), row.id.clone())).collect();
+        let topics = created.map(|row| (row.name.clone(), row.id.clone())).collect_map();
         Ok(Some(UndoData::DeleteTopics { topics }))
     })
     .await
@@ -136,7 +137,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 /// Returns the topics described by the options, another topic or a file.
 async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
     refuse_conflicts(&args.configs)?;
-    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect();
+    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect_map();
     if let Some(file) = &args.from_file {
         if !args.names.is_empty() {
             return Err(CliError::usage("use either topic names or --file"));

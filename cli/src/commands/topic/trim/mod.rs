@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use kr_client::admin::{AclOperation, ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_ops::denied;
 use kr_ops::observer::warn_each;
 use kr_ops::topic::measure::{self, Ends};
@@ -118,10 +119,10 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
         .iter()
         .filter(|row| !row.is_idle())
         .map(|row| (row.topic_partition(), Some(Offset(row.start_after))))
-        .collect();
+        .collect_map();
     let plan = plan(&report.items);
     change::make(context, &plan, &args.change, report, async |_, report| {
-        let mut results: BTreeMap<_, _> = client.delete_records(&pending).await.into_iter().collect();
+        let mut results: BTreeMap<_, _> = client.delete_records(&pending).await.into_iter().collect_map();
         report.items.retain_mut(|row| {
             let partition = row.topic_partition();
             let Some(result) = results.remove(&partition) else { return true };
@@ -184,7 +185,7 @@ async fn targets(
     topics.iter().try_for_each(refuse)?;
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
-    Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
+    Ok(partitions.into_iter().map(|partition| (partition, target)).collect_map())
 }
 
 /// Converts positions to offsets. Failures are added to the list.
@@ -283,7 +284,7 @@ async fn warn_of_unread_records(client: &Client, rows: &[TrimRow], context: &mut
             .warn("warning: not all groups could be examined: some may lose records that they have not read");
     }
     let rows: BTreeMap<TopicPartition, &TrimRow> =
-        rows.iter().map(|row| (row.topic_partition(), row)).collect();
+        rows.iter().map(|row| (row.topic_partition(), row)).collect_map();
     let warning = |reader: &Reader| {
         let unread = reader.consumed.iter().filter_map(|(partition, committed)| {
             let row = rows.get(partition)?;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_collections::CollectMap as _;
 use kr_wire::group_records::{ClassicMember, GroupKey, GroupMetadataValue, GroupRecord, KeyValue};
 
 use super::{ClassicGroup, Member, Phase, Protocol, Unsynced, Waiting};
@@ -24,14 +25,14 @@ impl ClassicGroup {
         let static_members = members
             .iter()
             .filter_map(|member| Some((member.instance_id.clone()?, member.id.clone())))
-            .collect();
+            .collect_map();
         let mut group = Self {
             id,
             generation: recorded.generation,
             protocol_type: Some(recorded.protocol_type).filter(|name| !name.is_empty()),
             protocol,
             leader: recorded.leader.map(Arc::from),
-            members: members.into_iter().map(|member| (member.id.clone(), member)).collect(),
+            members: members.into_iter().map(|member| (member.id.clone(), member)).collect_map(),
             static_members,
             pending: BTreeSet::new(),
             phase,

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use kr_collections::CollectMap as _;
 use kr_coordinator::{
     AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupRequest, GroupShard, Output, Replayed,
     ShareStateResult,
@@ -175,7 +176,7 @@ impl GroupDriver<'_> {
         let mut has_received = false;
         while let Some((led, id, results)) = self.shares.next_group_results() {
             let code = |result: ShareStateResult| result.err().unwrap_or(ErrorCode::NONE);
-            let results = results.into_iter().map(|(at, result)| (at, code(result))).collect();
+            let results = results.into_iter().map(|(at, result)| (at, code(result))).collect_map();
             self.change_shard_of(led, |shard| shard.share_state_answered(id, results, now));
             has_received = true;
         }
@@ -208,7 +209,7 @@ impl GroupDriver<'_> {
             .deleted
             .iter()
             .map(|topic| (topic.name.to_string(), topic.partitions.keys().copied().collect()))
-            .collect();
+            .collect_map();
         let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
     }

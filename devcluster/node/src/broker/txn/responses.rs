@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_coordinator::{Producer, TopicPartition, TxnResponse};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -65,7 +66,7 @@ impl TxnWait {
                         TxnResponse::Verify(codes) => codes,
                         TxnResponse::Add(result) => {
                             let code = code(result, version);
-                            partitions.into_iter().map(|at| (at, code)).collect()
+                            partitions.into_iter().map(|at| (at, code)).collect_map()
                         }
                         _ => return None,
                     };
@@ -185,7 +186,7 @@ fn list(
             _ => return None,
         }
     }
-    states.sort_by(|a, b| a.transactional_id.cmp(&b.transactional_id));
+    states.order_by(|a, b| a.transactional_id.cmp(&b.transactional_id));
     let response = ListTransactionsResponse::default().with_transaction_states(states);
     Some(response.with_unknown_state_filters(unknown))
 }

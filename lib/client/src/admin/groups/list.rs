@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kafka_protocol::messages::ListGroupsRequest;
+use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::list_groups_response::ListedGroup;
@@ -49,7 +50,7 @@ impl Client {
                 Err(error) => failed.push((broker, error)),
             }
         }
-        failed.sort_by_key(|(broker, _)| *broker);
+        failed.order_by_key(|(broker, _)| *broker);
         // A broker lists the groups that it coordinates, so later requests need not look up the coordinators.
         let known = groups
             .values()

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -87,7 +88,7 @@ impl Client {
             Subscription::none(if is_share { GroupType::Share } else { GroupType::Classic })
         };
         let mut found: BTreeMap<String, Subscription> =
-            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect();
+            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect_map();
         let with_members = listed.iter().filter(|group| group.state.as_deref() != Some("Empty"));
         let with_members: Vec<String> = with_members.map(|group| group.id.clone()).collect();
         for (id, described) in self.describe_groups(&with_members).await {
@@ -105,7 +106,7 @@ impl Client {
         groups: &BTreeMap<String, Subscription>,
         only: Option<&[&str]>,
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
-        let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
+        let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
         let only: Option<BTreeSet<&str>> = only.map(|only| only.iter().copied().collect());
         let is_wanted = |topic: &str| only.as_ref().is_none_or(|only| only.contains(topic));
         let mut consumed = PerGroup::new();
@@ -115,7 +116,7 @@ impl Client {
                 let committed = offsets
                     .into_iter()
                     .map(|(topic_partition, committed)| (topic_partition, Some(committed)));
-                let mut found: ConsumedPartitions = committed.collect();
+                let mut found: ConsumedPartitions = committed.collect_map();
                 for topic_partition in groups.get(&id).into_iter().flat_map(|group| &group.assigned) {
                     found.entry(topic_partition.clone()).or_default();
                 }
@@ -190,7 +191,10 @@ impl Client {
             let log = logs.get(&partition).copied().unwrap_or_default();
             (partition, Position { committed, log })
         };
-        consumed.into_iter().map(|(id, found)| (id, found.into_iter().map(position).collect())).collect()
+        consumed
+            .into_iter()
+            .map(|(id, found)| (id, found.into_iter().map(position).collect_map()))
+            .collect_map()
     }
 
     /// Returns the positions of a described group with all bounds of the logs.
@@ -217,6 +221,6 @@ impl Client {
         found
             .into_iter()
             .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))
-            .collect()
+            .collect_map()
     }
 }

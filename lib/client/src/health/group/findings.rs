@@ -19,6 +19,7 @@
 //! | never-committed | a partition has records, but no committed offset |
 //! | idle-members | there are more members than partitions |
 
+use kr_collections::OrderBy as _;
 use kr_text::count::counted;
 use serde::{Deserialize, Serialize};
 
@@ -114,7 +115,7 @@ impl GroupEvidence {
         ];
         let mut found: Vec<GroupFinding> = rules.into_iter().filter_map(|rule| rule(self)).collect();
         found.retain(|finding| !(self.is_provisional && NEED_COMPARISON.contains(&finding.id)));
-        found.sort_by_key(|finding| !finding.is_problem);
+        found.order_by_key(|finding| !finding.is_problem);
         found
     }
 

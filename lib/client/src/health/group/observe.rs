@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -44,7 +45,7 @@ impl Client {
         let subscriptions = groups
             .iter()
             .filter_map(|(name, group)| Some((name.clone(), Subscription::from(group.as_ref().ok()?))))
-            .collect();
+            .collect_map();
         let has_silent_leader = |partition: &TopicPartition| {
             let leader = self.view().leader(&partition.topic, partition.partition);
             leader.is_some_and(|(leader, _)| silent.contains(&leader))
@@ -63,13 +64,13 @@ impl Client {
         let mut positions = |name: &str| -> Result<Positions, Error> {
             let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
             let unknown = |(partition, committed)| (partition, Position { committed, ..Position::default() });
-            Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect())
+            Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect_map())
         };
         let with_positions = groups.into_iter().map(|(name, group)| {
             let group = group.map(|group| (group, positions(&name)));
             (name, group)
         });
-        Ok(with_positions.collect())
+        Ok(with_positions.collect_map())
     }
 
     /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.
@@ -143,11 +144,11 @@ impl Client {
             case.unreadable = without_end(case)
                 .into_iter()
                 .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
-                .collect();
+                .collect_map();
             case.open = blocked(case)
                 .into_iter()
                 .filter_map(|partition| Some((partition.clone(), open.get(&partition)?.clone())))
-                .collect();
+                .collect_map();
         }
     }
 }
@@ -174,7 +175,7 @@ fn why_unreadable(partition: &TopicPartition, topics: &Result<Topics, Error>) ->
 fn subscribed(seen: &GroupObservation) -> BTreeMap<String, Vec<TopicPartition>> {
     let names = seen.group.members.iter().flat_map(|member| member.topics.iter().flatten());
     let mut topics: BTreeMap<String, Vec<TopicPartition>> =
-        names.map(|name| (name.clone(), Vec::new())).collect();
+        names.map(|name| (name.clone(), Vec::new())).collect_map();
     for partition in seen.positions.keys() {
         if let Some(partitions) = topics.get_mut(&*partition.topic) {
             partitions.push(partition.clone());
@@ -201,7 +202,7 @@ fn wanted_records(observations: &[&mut GroupObservation], reads_all: bool) -> Ve
     for (observation, seen) in observations.iter().enumerate() {
         let mut lagging: Vec<_> =
             seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
-        lagging.sort_by_key(|(_, position)| Reverse(position.lag()));
+        lagging.order_by_key(|(_, position)| Reverse(position.lag()));
         let unread = lagging.into_iter().filter_map(|(partition, position)| {
             let times = seen.times.partitions.get(partition).filter(|times| times.next.is_none())?;
             let is_stalled = times.committed.at_ms < seen.at_ms;
@@ -213,6 +214,6 @@ fn wanted_records(observations: &[&mut GroupObservation], reads_all: bool) -> Ve
         });
         wanted.extend(unread.enumerate());
     }
-    wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
+    wanted.order_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
     wanted.into_iter().map(|(_, (_, record))| record).collect()
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -145,7 +146,7 @@ impl GroupTimes {
         };
         Self {
             state: state.map_or(start, |previous| previous.times.state),
-            partitions: now.positions.iter().map(partition).collect(),
+            partitions: now.positions.iter().map(partition).collect_map(),
         }
     }
 }

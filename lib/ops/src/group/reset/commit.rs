@@ -6,6 +6,7 @@ use kr_client::admin::{AclOperation, CommittedOffset, GroupType, NewOffset, Offs
 use kr_client::safety::Operation;
 use kr_client::undo::{OffsetBefore, UndoData};
 use kr_client::{Client, Error, ErrorCode};
+use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_wire::ids::Offset;
 
@@ -96,7 +97,7 @@ pub async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>
     let id = &change.group;
     let outcomes = match change.group_type {
         GroupType::Share => {
-            let wanted = change.rows.iter().map(|row| (row.topic_partition(), Offset(row.new))).collect();
+            let wanted = change.rows.iter().map(|row| (row.topic_partition(), Offset(row.new))).collect_map();
             client.set_share_offsets(id, &wanted).await
         }
         GroupType::Classic | GroupType::Consumer | GroupType::Streams => {
@@ -113,11 +114,11 @@ pub async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>
                 );
                 (partition, new)
             };
-            client.set_group_offsets(id, &change.rows.iter().map(new).collect()).await
+            client.set_group_offsets(id, &change.rows.iter().map(new).collect_map()).await
         }
     };
     let outcomes: BTreeMap<TopicPartition, Result<(), Error>> = match outcomes {
-        Ok(outcomes) => outcomes.into_iter().collect(),
+        Ok(outcomes) => outcomes.into_iter().collect_map(),
         Err(error) => return (Vec::new(), vec![with_hint(Failure::of(id, &error), &error)]),
     };
     let mut failures: Vec<Failure> = Vec::new();

@@ -11,6 +11,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::acl::Acl;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 
@@ -81,7 +82,7 @@ pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> 
     if let (Some(wanted), Some(actual)) = (&wanted.users, &actual.users) {
         planner.users(wanted, actual);
     }
-    planner.plan.changes.sort_by_key(Change::rank);
+    planner.plan.changes.order_by_key(Change::rank);
     planner.plan
 }
 
@@ -115,7 +116,7 @@ impl Planner<'_> {
         hidden: &BTreeSet<String>,
     ) {
         let mut in_metrics: BTreeMap<String, &String> =
-            actual.keys().map(|name| (name.replace('.', "_"), name)).collect();
+            actual.keys().map(|name| (name.replace('.', "_"), name)).collect_map();
         for (name, topic) in wanted.iter().filter(|(name, _)| !hidden.contains(*name)) {
             if let Some(existing) = actual.get(name) {
                 self.replicas(name, topic, existing);

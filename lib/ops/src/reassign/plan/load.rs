@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::{BalanceMeasure, PlanCluster, PlanPartition};
@@ -16,7 +17,7 @@ pub struct Load {
 impl Load {
     /// Calculates the load of all brokers.
     pub fn of_cluster(plan_cluster: &PlanCluster, weigh: BalanceMeasure) -> Self {
-        let mut load = Self { weigh, carried: plan_cluster.brokers.keys().map(|id| (*id, 0)).collect() };
+        let mut load = Self { weigh, carried: plan_cluster.brokers.keys().map(|id| (*id, 0)).collect_map() };
         for partition in plan_cluster.partitions.values() {
             for node in &partition.replicas {
                 load.add(*node, partition);
