@@ -10,16 +10,13 @@ use crate::tree;
 
 /// Maximum number of files in a cycle, for each crate that has more than [`LARGEST_CYCLE`]. Lower it when a cycle
 /// shrinks.
-const LARGER_CYCLES: [(&str, usize); 10] = [
-    ("cli", 9),
-    ("devcluster/coordinator", 13),
-    ("devcluster/log", 10),
-    ("devcluster/metadata", 5),
+const LARGER_CYCLES: [(&str, usize); 7] = [
+    ("cli", 8),
+    ("devcluster/coordinator", 5),
     ("devcluster/node", 10),
     ("devcluster/raft", 6),
     ("devcluster/traffic", 5),
-    ("lib/client", 9),
-    ("migrate", 25),
+    ("lib/client", 5),
     ("tests", 20),
 ];
 

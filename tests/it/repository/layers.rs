@@ -6,6 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::tree;
 
+/// Top-level folders with crates. Each may use those before it.
+const PARTS: [&str; 6] = ["lib", "devcluster", "migrate", "tui", "cli", "tests"];
+
 /// Deterministic crates, which the simulator runs unchanged.
 const PURE: [&str; 7] = [
     "lib/wire",
@@ -72,6 +75,42 @@ fn crates_use_only_crates_above_them_in_the_table() {
         let upwards: Vec<_> = uses.difference(&below).collect();
         assert!(upwards.is_empty(), "{package} uses {upwards:?}, which the table does not list above it");
         below.insert(package);
+    }
+}
+
+#[test]
+fn top_level_shows_the_product() {
+    let entries =
+        std::fs::read_dir(tree::root()).expect("the root can be read").map(|entry| entry.expect("an entry"));
+    let folders = entries
+        .filter(|entry| entry.path().is_dir())
+        .map(|entry| entry.file_name().to_string_lossy().into_owned());
+    let folders: BTreeSet<String> =
+        folders.filter(|name| !name.starts_with('.') && name != "target").collect();
+    let others = ["completions", "docs", "man", "packaging"];
+    assert_eq!(folders, PARTS.into_iter().chain(others).map(str::to_owned).collect());
+}
+
+#[test]
+fn parts_of_the_product_do_not_use_each_other_in_a_cycle() {
+    let manifests = manifests();
+    let level = |manifest: &Manifest| {
+        PARTS.iter().position(|part| manifest.directory.split('/').next() == Some(part))
+    };
+    for manifest in &manifests {
+        for used in manifests.iter().filter(|other| manifest.dependencies.contains(&other.package)) {
+            assert!(level(used) <= level(manifest), "{} uses {}", manifest.directory, used.directory);
+        }
+    }
+}
+
+#[test]
+fn picture_shows_all_crates() {
+    let page = tree::read("docs/architecture.md");
+    let picture = page.split("```").nth(1).expect("the page has a picture");
+    let shown: BTreeSet<String> = picture.split_whitespace().map(package).collect();
+    for (name, _) in documented() {
+        assert!(name == "kr" || shown.contains(&name), "the picture lacks {name}");
     }
 }
 
