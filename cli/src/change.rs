@@ -104,12 +104,24 @@ pub async fn undo_change<T>(
     };
     context.open_change = open_journal_entry(context, plan, cluster_id);
     let sent = send(context, report).await;
+    record_result(context, undone, sent, outcome_of(report), &mut report.failures).map(|()| true)
+}
+
+/// Closes the journal entry of a change, and marks failures with an unknown outcome. It is not generic, so that it is
+/// compiled once.
+fn record_result(
+    context: &mut Context,
+    undone: Option<&str>,
+    sent: Result<Option<UndoData>, CliError>,
+    reported: Outcome,
+    failed: &mut [Failure],
+) -> Result<(), CliError> {
     let mut entry = context.open_change.take();
     let so_far = entry.as_mut().and_then(|entry| entry.so_far.take());
     let (outcome, failures, undo) = match &sent {
         Ok(undo) => {
-            let failures = report.failures.iter().map(|failure| failure.message.clone()).collect();
-            let outcome = match outcome_of(report) {
+            let failures = failed.iter().map(|failure| failure.message.clone()).collect();
+            let outcome = match reported {
                 Outcome::Done if undo.as_ref().is_some_and(UndoData::shows_no_effect) => Outcome::Unchanged,
                 outcome => outcome,
             };
@@ -128,10 +140,10 @@ pub async fn undo_change<T>(
         let undone = undone.filter(|_| matches!(outcome, Outcome::Done | Outcome::Unchanged));
         entry.close(context, ChangeEnd { at: Timestamp::now().to_string(), outcome, failures, undo }, undone);
     }
-    for failure in report.failures.iter_mut().filter(|failure| failure.is_unknown_outcome()) {
+    for failure in failed.iter_mut().filter(|failure| failure.is_unknown_outcome()) {
         failure.hint = Some(UNKNOWN_OUTCOME.to_owned());
     }
-    sent.map(|_| true).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
+    sent.map(drop).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
 }
 
 /// Makes a change that consists of one request for one target, which `row` describes.
