@@ -24,9 +24,6 @@ module completions {
 
   # Run a local Kafka cluster and inject faults
   export extern "kr dev" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -34,6 +31,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -109,9 +109,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -119,6 +116,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -142,9 +142,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -152,6 +149,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -216,10 +216,8 @@ module completions {
     --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
     --seed: string            # Repeat the schedule of this seed [default: random]
     --faults: string@"nu-complete kr dev run faults" # Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all but reject]
-    --context(-c): string     # Context to use, see `kr context list`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -227,6 +225,8 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -249,9 +249,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -259,6 +256,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -281,9 +281,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -292,6 +289,9 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
@@ -314,7 +314,6 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -323,19 +322,17 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
   ]
 
   # Add and remove nodes of a running cluster, or replace their disks
   export extern "kr dev node" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -343,6 +340,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -373,9 +373,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -383,6 +380,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -405,9 +405,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -415,6 +412,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -432,16 +432,13 @@ module completions {
   # Restart a node with empty directories, as after the loss of its disks
   export extern "kr dev node replace-disk" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --allow-data-loss         # Replace it even if records or the majority of the quorum are lost
+    --unsafe                  # Replace it even if records or the majority of the quorum are lost
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr dev node replace-disk output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -449,6 +446,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -461,9 +461,6 @@ module completions {
 
   # Save the state of a cluster, and start clusters from it
   export extern "kr dev snapshot" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -471,6 +468,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -493,9 +493,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -504,6 +501,9 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
@@ -526,9 +526,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -536,6 +533,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -560,7 +560,6 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -569,11 +568,12 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
   ]
 
@@ -591,7 +591,6 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -600,11 +599,12 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     ...snapshots: string      # Names of the snapshots
   ]
@@ -614,9 +614,6 @@ module completions {
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --follow(-F)              # Keep running and print new lines
     --tail: string            # Only show the last N lines
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -625,6 +622,9 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
@@ -647,7 +647,7 @@ module completions {
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --errors                  # Only show requests that failed, got no response, or were hit by a fault rule
     --exclude-api: string     # Do not show these APIs
-    --max-requests(-n): string # Stop after N requests; exit with code 3 if the trace ends before
+    --limit(-n): string       # Stop after N requests; exit with code 3 if the trace ends before
     --for: string             # Stop after this time [default: at Ctrl-C, or when the cluster stops]
     --output(-o): string@"nu-complete kr dev trace output" # Output format
     --ready-fd: string        # Write one line of JSON to this file descriptor when the trace has started
@@ -660,9 +660,6 @@ module completions {
     --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
     --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     --from: string@"nu-complete kr dev trace from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -670,6 +667,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -679,6 +679,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr dev clients fail_on" [] {
+    [ "info" "warning" "error" "blocker" ]
+  }
+
   def "nu-complete kr dev clients output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -687,7 +691,8 @@ module completions {
   export extern "kr dev clients" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --since: string           # Also show clients that disconnected within this time, and omit older findings
-    --check                   # Exit with code 3 if there is a finding
+    --fail-on: string@"nu-complete kr dev clients fail_on" # Exit with code 3 if a finding has at least this severity; all findings are warnings
+    --fail                    # Older form of --fail-on warning
     --reset                   # Afterwards, forget all findings, counts and disconnected clients
     --output(-o): string@"nu-complete kr dev clients output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -695,9 +700,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -705,20 +707,20 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Inject errors, delays and lost responses into requests
   export extern "kr dev fault" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -726,6 +728,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -775,9 +780,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -785,6 +787,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -807,9 +812,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -817,6 +819,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -839,9 +844,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -849,6 +851,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -873,9 +878,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -883,6 +885,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -907,9 +912,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -917,6 +919,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -941,9 +946,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -951,6 +953,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -976,9 +981,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -986,6 +988,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1009,9 +1014,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1019,6 +1021,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1043,9 +1048,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1053,6 +1055,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1076,9 +1081,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1086,6 +1088,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1109,9 +1114,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1119,6 +1121,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1145,9 +1150,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1155,6 +1157,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1180,9 +1185,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1190,6 +1192,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1215,9 +1220,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1225,6 +1227,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1249,9 +1254,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1259,6 +1261,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1282,9 +1287,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1292,6 +1294,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1317,9 +1322,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1328,6 +1330,9 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
@@ -1349,9 +1354,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1359,6 +1361,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1387,9 +1392,6 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1397,6 +1399,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1425,9 +1430,6 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1436,6 +1438,9 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors to stderr
@@ -1463,7 +1468,7 @@ module completions {
   # Start a cluster on copies of Apache Kafka's log directories
   export extern "kr dev import" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
-    --force                   # Import even if the copy differs from the original, for example because nodes are missing
+    --unsafe                  # Import even if the copy differs from the original, for example because nodes are missing
     --replace                 # Delete the data of a stopped cluster with this name. If it has the same cluster id, it keeps its ports, settings, certificates and users
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --profile: string@"nu-complete kr dev import profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
@@ -1474,7 +1479,6 @@ module completions {
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready, after the copy [default: 60s]
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr dev import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -1482,7 +1486,6 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1490,6 +1493,8 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1502,9 +1507,6 @@ module completions {
   # Runs the cluster that `up -d` starts
   export extern "kr dev supervise" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1512,6 +1514,9 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1550,7 +1555,7 @@ module completions {
   export extern "kr topic list" [
     --regex                   # Treat NAME as a regular expression that matches whole names
     --prefix                  # Treat NAME as a name prefix
-    --internal                # Include Kafka's internal topics
+    --include-internal        # Include Kafka's internal topics
     --size                    # Also show the size on disk, of the leaders and of all replicas
     --count                   # Also show the number of offsets, an upper limit for the number of records
     --overrides               # Only show topics with config overrides, and list these
@@ -1596,7 +1601,7 @@ module completions {
     --config-entry(-C): string # Set a topic config; may be repeated
     --assign: string          # Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     --like: string            # Copy partitions, replicas and configs of this topic, unless other options set them
-    --from-file: string       # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster file; or the output of `kr topic describe`
+    --file: string            # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster file; or the output of `kr topic describe`
     --if-not-exists           # Succeed if the topic already exists, even with other settings
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -1846,6 +1851,7 @@ module completions {
 
   # Set configs: TOPIC.. KEY=VALUE..
   export extern "kr topic config set" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --topic(-t): string       # Another topic; may be repeated
     --regex                   # Treat topics as regular expressions that match whole names
     --prefix                  # Treat topics as name prefixes
@@ -1919,6 +1925,7 @@ module completions {
 
   # Add items to list configs: TOPIC.. KEY=ITEM,..
   export extern "kr topic config append" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --topic(-t): string       # Another topic; may be repeated
     --regex                   # Treat topics as regular expressions that match whole names
     --prefix                  # Treat topics as name prefixes
@@ -1955,6 +1962,7 @@ module completions {
 
   # Remove items from list configs: TOPIC.. KEY=ITEM,..
   export extern "kr topic config subtract" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --topic(-t): string       # Another topic; may be repeated
     --regex                   # Treat topics as regular expressions that match whole names
     --prefix                  # Treat topics as name prefixes
@@ -2028,7 +2036,7 @@ module completions {
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
     --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970
-    --partitions(-p): string  # Only show these partitions, such as 0,2,4-7
+    --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --output(-o): string@"nu-complete kr topic offsets output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2065,8 +2073,8 @@ module completions {
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
     --to: string              # Delete all records before this position: an offset, a time (date, RFC 3339, -7d, @UNIX), or end for all records
-    --partitions(-p): string  # Only trim these partitions, such as 0,2,4-7
-    --from-file: string       # Read partitions and offsets from a JSON file of kafka-delete-records
+    --partition(-p): string   # Only trim these partitions, such as 0,2,4-7
+    --file: string            # Read partitions and offsets from a JSON file of kafka-delete-records
     --include-internal        # Allow Kafka's internal topics
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -2139,7 +2147,7 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
-    --partitions(-p): string  # Only show these partitions, such as 0,2,4-7
+    --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --broker: string          # Ask this broker instead of the partition leaders
     --output(-o): string@"nu-complete kr topic producers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -2251,8 +2259,8 @@ module completions {
     --file-key: string@"nu-complete kr topic produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr topic produce compression" # Compression codec
     --acks: string@"nu-complete kr topic produce acks" # Replicas that must acknowledge a record
-    --txn: string             # Write all records in one transaction with this transactional id
-    --txn-timeout: string     # Time after which the broker aborts the transaction
+    --transactional-id: string # Write all records in one transaction with this transactional id
+    --transaction-timeout: string # Time after which the broker aborts the transaction
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --output(-o): string@"nu-complete kr topic produce output" # Output format of the summary
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
@@ -2309,7 +2317,7 @@ module completions {
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
-    --max-messages(-n): string # Stop after N records
+    --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets
@@ -2318,7 +2326,6 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr topic consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; reads only the partition of the key
     --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
@@ -2473,7 +2480,7 @@ module completions {
     --all-groups              # Select all groups
     --time                    # Also show the age of the oldest unread record
     --topic(-t): string       # Only show this topic; may be repeated
-    --partitions              # Show one row per partition
+    --per-partition           # Show one row per partition
     --output(-o): string@"nu-complete kr group lag output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2997,7 +3004,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Check whether brokers accept a topic pattern, and which topics it matches
+  # Check whether brokers accept a topic pattern
   export extern "kr group regex check" [
     --output(-o): string@"nu-complete kr group regex check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -3210,7 +3217,7 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
-    --internal                # Include partitions of Kafka's internal topics
+    --include-internal        # Include partitions of Kafka's internal topics
     --leader: string          # Only show partitions that this broker leads
     --broker: string          # Only show partitions with a replica on this broker
     --under-replicated        # Only show topics or partitions with replicas missing from the ISR
@@ -3250,7 +3257,7 @@ module completions {
   # Show the state of each replica
   export extern "kr partition describe" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --epochs                  # Also show leader epochs with their first offset and the time of their first batch
     --output(-o): string@"nu-complete kr partition describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -3306,11 +3313,11 @@ module completions {
   # Elect preferred leaders, or any live replica with --unclean
   export extern "kr partition leaders elect" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --preferred               # Elect the preferred leader: the first replica, if it is in sync
     --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
     --all                     # Select all partitions that need an election
-    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
+    --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr partition leaders elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -3345,11 +3352,11 @@ module completions {
   # Same as `kr partition leaders elect`
   export extern "kr partition elect" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --preferred               # Elect the preferred leader: the first replica, if it is in sync
     --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
     --all                     # Select all partitions that need an election
-    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
+    --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr partition elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -3384,7 +3391,7 @@ module completions {
   # Explain why partitions are under-replicated or have no leader
   export extern "kr partition explain" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --interval: string        # Time between the two measurements of each replica
     --output(-o): string@"nu-complete kr partition explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -3419,7 +3426,7 @@ module completions {
   # Compare the data of replicas, batch by batch
   export extern "kr partition verify" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --last: string            # Only compare this many offsets before the end of each partition [default: all]
     --output(-o): string@"nu-complete kr partition verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -3498,8 +3505,8 @@ module completions {
     --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr produce compression" # Compression codec
     --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record
-    --txn: string             # Write all records in one transaction with this transactional id
-    --txn-timeout: string     # Time after which the broker aborts the transaction
+    --transactional-id: string # Write all records in one transaction with this transactional id
+    --transaction-timeout: string # Time after which the broker aborts the transaction
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --output(-o): string@"nu-complete kr produce output" # Output format of the summary
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
@@ -3556,7 +3563,7 @@ module completions {
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
-    --max-messages(-n): string # Stop after N records
+    --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets
@@ -3565,7 +3572,6 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; reads only the partition of the key
     --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
@@ -3632,7 +3638,7 @@ module completions {
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
-    --max-messages(-n): string # Stop after N records
+    --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets
@@ -3641,7 +3647,6 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; reads only the partition of the key
     --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
@@ -4186,7 +4191,7 @@ module completions {
   ]
 
   def "nu-complete kr doctor fail_on" [] {
-    [ "info" "warning" "error" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr doctor output" [] {
@@ -4241,7 +4246,7 @@ module completions {
     --poll                    # Poll the cluster instead of following the metadata log
     --all                     # Print every event instead of summarizing similar ones
     --for: string             # Stop after this time
-    --count(-n): string       # Stop after this many events
+    --limit(-n): string       # Stop after this many events
     --output(-o): string@"nu-complete kr watch form" # Output format
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -4307,7 +4312,7 @@ module completions {
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --max-messages(-n): string # Stop after N records
+    --limit(-n): string       # Stop after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --json(-J)                # Print one JSON object per line
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -4696,6 +4701,7 @@ module completions {
 
   # Set configs while the broker runs: KEY=VALUE..
   export extern "kr broker config set" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --default                 # Use the cluster-wide defaults instead of one broker
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -4756,6 +4762,76 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     ...given: string          # Broker id (not with --default), then keys
+  ]
+
+  def "nu-complete kr broker config append output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add items to list configs: KEY=ITEM,..
+  export extern "kr broker config append" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --default                 # Use the cluster-wide defaults instead of one broker
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
+  ]
+
+  def "nu-complete kr broker config subtract output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove items from list configs: KEY=ITEM,..
+  export extern "kr broker config subtract" [
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --default                 # Use the cluster-wide defaults instead of one broker
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
   def "nu-complete kr broker config diff output" [] {
@@ -4919,7 +4995,7 @@ module completions {
 
   # Remove the registration of a broker that will not return
   export extern "kr broker unregister" [
-    --even-active             # Unregister a broker that is still running; it registers again at its next start
+    --unsafe                  # Unregister a broker that is still running; it registers again at its next start
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr broker unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5156,7 +5232,7 @@ module completions {
 
   # Remove a voter from the quorum
   export extern "kr quorum remove" [
-    --unsafe-majority         # Remove the voter even if the remaining voters have no majority right now
+    --unsafe                  # Remove the voter even if the remaining voters have no majority right now
     --unregister              # Also remove its registration as a controller (Kafka 4.4)
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -5246,7 +5322,7 @@ module completions {
 
   # Set configs: KEY=VALUE..
   export extern "kr config set" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5315,7 +5391,7 @@ module completions {
 
   # Add items to list configs: KEY=ITEM,..
   export extern "kr config append" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5350,7 +5426,7 @@ module completions {
 
   # Remove items from list configs: KEY=ITEM,..
   export extern "kr config subtract" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5432,7 +5508,7 @@ module completions {
   # Move all replicas off brokers
   export extern "kr reassign plan drain" [
     --to: string              # Brokers that may receive replicas [default: all others]
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan drain by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5473,7 +5549,7 @@ module completions {
 
   # Move a fair share of replicas to new brokers
   export extern "kr reassign plan add" [
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan add by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5513,7 +5589,7 @@ module completions {
 
   # Balance replicas across brokers
   export extern "kr reassign plan rebalance" [
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan rebalance by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5553,7 +5629,7 @@ module completions {
 
   # Change the replication factor
   export extern "kr reassign plan set-rf" [
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan set-rf by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5594,7 +5670,7 @@ module completions {
 
   # Spread the replicas of each partition over racks
   export extern "kr reassign plan racks" [
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan racks by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5634,7 +5710,7 @@ module completions {
 
   # Balance preferred leaders; moves no data
   export extern "kr reassign plan leaders" [
-    --topics(-t): string      # Only plan for these topics
+    --topic(-t): string       # Only plan for these topics
     --by: string@"nu-complete kr reassign plan leaders by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -5924,7 +6000,7 @@ module completions {
   export extern "kr logdir list" [
     --broker: string          # Only show these brokers: 1, 1-3 or 0,2-4
     --by: string@"nu-complete kr logdir list by" # Sum up by directory, broker or topic
-    --sort: string@"nu-complete kr logdir list sort" # Sort order
+    --sort: string@"nu-complete kr logdir list sort" # Older form of --sort-by
     --output(-o): string@"nu-complete kr logdir list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6180,8 +6256,8 @@ module completions {
 
   # Abort a hanging transaction in one partition, without its coordinator
   export extern "kr txn abort" [
-    --start-offset: string    # First offset of the transaction, see `kr txn producers`
-    --even-alive              # Abort the transaction even if its coordinator is going to end it, or may be
+    --start-offset: string    # First offset of the transaction, see `kr topic producers`
+    --unsafe                  # Abort the transaction even if its coordinator is going to end it, or may be
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr txn abort output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -6635,7 +6711,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate check fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate check phase" [] {
@@ -6659,7 +6735,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -6670,7 +6746,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity
     --phase: string@"nu-complete kr migrate check phase" # Only run checks that matter up to this phase
@@ -6704,7 +6780,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate nightly fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate nightly output" [] {
@@ -6724,7 +6800,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -6735,7 +6811,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --dir: path               # Directory for the results of all runs
     --fail-on: string@"nu-complete kr migrate nightly fail_on" # Exit with code 3 if a finding has at least this severity
@@ -6782,7 +6858,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
@@ -6829,7 +6905,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -6840,7 +6916,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --out: path               # Write the records to a file that kafka-metadata-shell can read
     --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -6885,7 +6961,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -6896,7 +6972,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --kafka: path             # Directory of a Kafka 3.9 distribution: go through the whole migration with it
     --keep: path              # Keep all files of the rehearsal in this new directory [default: delete them]
@@ -7015,7 +7091,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
@@ -7064,7 +7140,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7075,7 +7151,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -7166,7 +7242,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate gate controllers fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate gate controllers output" [] {
@@ -7186,7 +7262,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7197,7 +7273,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate controllers fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate controllers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7226,7 +7302,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate gate brokers fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate gate brokers output" [] {
@@ -7246,7 +7322,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7257,7 +7333,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate brokers fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate brokers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7286,7 +7362,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate gate dual-write fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate gate dual-write output" [] {
@@ -7306,7 +7382,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7317,7 +7393,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate dual-write fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate dual-write output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7346,7 +7422,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate gate finalize fail_on" [] {
-    [ "information" "warning" "error" "blocker" ]
+    [ "info" "warning" "error" "blocker" ]
   }
 
   def "nu-complete kr migrate gate finalize output" [] {
@@ -7366,7 +7442,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7377,7 +7453,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate finalize fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate finalize output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7422,7 +7498,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7431,7 +7507,7 @@ module completions {
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
@@ -7481,7 +7557,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
@@ -7491,7 +7567,7 @@ module completions {
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
@@ -7566,7 +7642,7 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
@@ -7669,7 +7745,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
     --output(-o): string@"nu-complete kr migrate post output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7733,7 +7809,7 @@ module completions {
     --topic(-t): string       # Topic; `*` is every topic; may be repeated
     --group(-g): string       # Consumer group
     --cluster                 # The cluster itself
-    --txn: string             # Transactional id
+    --transactional-id: string # Transactional id
     --token: string           # Delegation token
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --type: string            # Only ACLs for this type of resource
@@ -7780,7 +7856,7 @@ module completions {
     --topic(-t): string       # Topic; `*` is every topic; may be repeated
     --group(-g): string       # Consumer group
     --cluster                 # The cluster itself
-    --txn: string             # Transactional id
+    --transactional-id: string # Transactional id
     --token: string           # Delegation token
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --prefix                  # Match all resources whose name starts with the given name
@@ -7832,7 +7908,7 @@ module completions {
     --topic(-t): string       # Topic; `*` is every topic; may be repeated
     --group(-g): string       # Consumer group
     --cluster                 # The cluster itself
-    --txn: string             # Transactional id
+    --transactional-id: string # Transactional id
     --token: string           # Delegation token
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --type: string            # Only ACLs for this type of resource
@@ -7937,13 +8013,18 @@ module completions {
     resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
   ]
 
+  def "nu-complete kr acl lint fail_on" [] {
+    [ "info" "warning" "error" "blocker" ]
+  }
+
   def "nu-complete kr acl lint output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Find ACLs without effect and ACLs that allow too much
   export extern "kr acl lint" [
-    --fail                    # Exit with code 3 if a problem is found
+    --fail-on: string@"nu-complete kr acl lint fail_on" # Exit with code 3 if a finding has at least this severity; all findings are warnings
+    --fail                    # Older form of --fail-on warning
     --output(-o): string@"nu-complete kr acl lint output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7966,7 +8047,7 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Manage users with SCRAM credentials
@@ -8019,6 +8100,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
+    ...names: string          # Only show these users, without `User:`
   ]
 
   def "nu-complete kr user describe output" [] {
@@ -8580,7 +8662,7 @@ module completions {
     --prune                   # Also delete what the files do not list, but only inside the scope that they declare
     --section: string@"nu-complete kr apply sections" # Only these sections, separated by commas [default: all]
     --reset-passwords         # Also set the passwords of users that exist; they cannot be compared
-    --allow-lockout           # Apply the files even if this user loses access
+    --unsafe                  # Apply the files even if this user loses access
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -8731,7 +8813,7 @@ module completions {
 
   # Undo a change
   export extern "kr undo apply" [
-    --anyway                  # Undo the change even if someone has changed the same thing since
+    --unsafe                  # Undo the change even if someone has changed the same thing since
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr undo apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT

@@ -165,7 +165,7 @@ pub enum Command {
     /// Make the cluster match a cluster file
     Apply(apply::ApplyArgs),
     /// List the changes made from this machine
-    #[command(after_help = "Examples:\n  kr journal\n  kr journal --limit 100 --all")]
+    #[command(after_help = "Examples:\n  kr journal\n  kr journal --limit 100")]
     Journal(journal::JournalArgs),
     /// Undo a change from the journal
     #[command(subcommand)]

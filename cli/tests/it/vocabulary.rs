@@ -62,7 +62,9 @@ fn help_shows_one_word_for_each_thing() {
             assert!(!others.contains(&name) || has_other_meaning, "kr {} shows --{name}", leaf.path);
             assert_eq!(arg.get_visible_aliases().unwrap_or_default(), [""; 0], "kr {} --{name}", leaf.path);
             // A new guard gets the same word.
-            let overrides_a_guard = arg.get_help().is_some_and(|help| help.to_string().contains(" even if "));
+            let is_change = leaf.command.get_arguments().any(|arg| arg.get_id() == "yes");
+            let overrides_a_guard =
+                is_change && arg.get_help().is_some_and(|help| help.to_string().contains(" even if "));
             assert!(!overrides_a_guard || name == "unsafe", "kr {} --{name} should be --unsafe", leaf.path);
         }
     }

@@ -119,9 +119,6 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
         ConfigCommand::Subtract(args) => change(&args, ConfigOp::Subtract, context).await,
         ConfigCommand::Unset(args) => {
             let (target, keys) = target(&args.given, args.all_brokers.default)?;
-            if keys.is_empty() {
-                return Err(CliError::usage("specify a config"));
-            }
             let edits = keys.iter().map(ConfigEdit::unset).collect();
             set::run(vec![(target, edits)], Vec::new(), args.change, context).await
         }
@@ -130,17 +127,23 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
 }
 
 async fn change(args: &SetArgs, op: fn(String) -> ConfigOp, context: &mut Context) -> Result<Exit, CliError> {
-    let (target, given) = target(&args.given, args.all_brokers.default)?;
+    let split = if args.file.file.is_some() { split_target } else { target };
+    let (target, given) = split(&args.given, args.all_brokers.default)?;
     let pairs: Result<Vec<(String, String)>, String> = given.iter().map(|text| key_value(text)).collect();
     let pairs = args.file.with_arguments(pairs.map_err(CliError::usage)?, context)?;
-    if pairs.is_empty() {
-        return Err(CliError::usage("specify a config"));
-    }
     set::run(vec![(target, edits(&pairs, op)?)], Vec::new(), args.change, context).await
 }
 
-/// Returns the broker and the remaining arguments.
+/// Returns the broker and the configs, of which there must be at least one.
 fn target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[String]), CliError> {
+    match split_target(given, is_default)? {
+        (_, []) => Err(CliError::usage("specify a config")),
+        found => Ok(found),
+    }
+}
+
+/// Returns the broker and the remaining arguments.
+fn split_target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[String]), CliError> {
     let (target, rest) = match given {
         [id, ..] if is_default && id.parse::<i32>().is_ok() => {
             return Err(CliError::usage("use either a broker id or --default"));

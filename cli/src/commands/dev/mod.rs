@@ -62,7 +62,7 @@ pub enum DevCommand {
 Examples:
   kr dev up -d
   kr dev up -d --nodes 1 --topic orders:3
-  kr dev up -d --name secured --secure")]
+  kr dev up -d --name secured --secure scram")]
     Up(up::UpArgs),
     /// Stop a cluster and keep its data
     #[command(after_help = "Examples:\n  kr dev down\n  kr dev down --all --delete")]

@@ -19,7 +19,9 @@ skip. With --properties, it checks the configuration of the nodes. With --logs, 
 writes only to the logs of its nodes.
 
 Examples:
+  kr migrate gate controllers --zookeeper zk1:2181/kafka -b b1:9092 --properties 'brokers/*'
   kr migrate gate brokers --zookeeper zk1:2181/kafka -b b1:9092 --controllers c1:9093 --properties 'brokers/*'
+  kr migrate gate dual-write --zookeeper zk1:2181/kafka -b b1:9092 --controllers c1:9093
   kr migrate gate finalize --zk-data /data/zk --metadata-dir /data/meta -b b1:9092 --controllers c1:9093 --logs 'logs/*'
 
 Exit code 0 means go, 3 means no-go.";

@@ -19,6 +19,9 @@ use crate::selection::brokers::BrokerSet;
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
   kr reassign plan add 4 5 --by bytes --out plan.json
+  kr reassign plan rebalance --out plan.json
+  kr reassign plan racks --out plan.json
+  kr reassign plan leaders --out plan.json
   kr reassign plan set-rf 3 --topic orders,payments --out plan.json
   kr reassign run plan.json --throttle 50MiB/s";
 

@@ -139,7 +139,7 @@ pub const ROWS: &[Row] = &[
     row("acl remove", LosesData, "--principal audit -t orders", "", ""),
     row("acl who-can", Reads, "read topic:orders", "", ""),
     row("broker can-stop", Reads, "1 --allow-unavoidable", "", "9"),
-    row("broker config append", Changes, "1 log.cleanup.policy=compact", "", ""),
+    row("broker config append", LosesData, "1 log.cleanup.policy=compact", "", ""),
     row("broker config diff", Reads, "1", "", ""),
     row("broker config get", Reads, "1", "", ""),
     row("broker config set", Changes, "1 log.cleaner.threads=2", "", ""),
