@@ -14,7 +14,6 @@ import sys
 import zipfile
 from pathlib import Path
 
-sys.dont_write_bytecode = True
 from message_items import Field, items
 
 TARGET = Path(__file__).parent / "src" / "messages"
