@@ -125,6 +125,19 @@ class ClusterTests:
         self.agree(lambda: describe("--entity-default").get(key), lambda: ours("--default").get(key), fits=is_gone)
         self.refused(1, "listeners|node.id|broker.id", "broker", "config", "set", 1, "broker.id=9", "--yes")
 
+    def test_broker_list_config(self):
+        key = "log.cleanup.policy"
+
+        def items():
+            rows = self.items("broker", "config", "get", 1, "--all")
+            return [sorted(row["value"].split(",")) for row in rows if row["key"] == key]
+
+        self.kr("broker", "config", "append", 1, f"{key}=compact", "--yes")
+        self.agree(lambda: [["compact", "delete"]], items)
+        self.kr("broker", "config", "subtract", 1, f"{key}=compact", "--yes")
+        self.agree(lambda: [["delete"]], items)
+        self.kr("broker", "config", "unset", 1, key, "--yes")
+
     def test_loggers(self):
         logger = "kafka.server.ReplicaManager"
         if not self.has("loggers", "broker", "logger", "list", 1):
