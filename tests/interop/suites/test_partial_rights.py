@@ -20,6 +20,7 @@ from versions import NEWEST
 from waiting import POLL, Background, run, until
 
 _MANUAL = {path.stem: path for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
+_COMMANDS = {page for page in _MANUAL if not any(other.startswith(f"{page}-") for other in _MANUAL)}
 _EVERYTHING = "-t * -g * --txn *"
 # Options of `kr acl add` for each user.
 _USERS = {
@@ -46,9 +47,9 @@ _VOLATILE = re.compile(r"_ms$|^usable|^free|^context$")
 
 
 def page_of(words):
-    """Returns the name of the manual page of a command line."""
+    """Returns the name of the manual page of a command line, or None if help does not show the command."""
     pages = ("-".join(["kr", *words[:depth]]) for depth in (4, 3, 2, 1))
-    return next(page for page in pages if page in _MANUAL)
+    return next((page for page in pages if page in _COMMANDS), None)
 
 
 def leaves(value, path=()):
@@ -152,7 +153,9 @@ class PartialRights(unittest.TestCase):
         cls.words["plan"].write_text('{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1]}]}')
 
     def answer(self, line, user):
-        is_json = "output\\-schema" in _MANUAL[page_of(line.split())].read_text()
+        page = page_of(line.split())
+        # All hidden commands print items.
+        is_json = page is None or "output\\-schema" in _MANUAL[page].read_text()
         return Answer(self.kr(f"{line} -o json" if is_json else line, user=user, check=False), is_json)
 
     def grant_named_rights(self, line):
@@ -266,6 +269,5 @@ class PartialRights(unittest.TestCase):
             self.assertEqual(is_allowed, self.answer("topic offsets spare", "newcomer").code == 0, rule)
 
     def test_every_command_is_covered(self):
-        commands = {page for page in _MANUAL if not any(other.startswith(f"{page}-") for other in _MANUAL)}
         covered = {page_of(line.split()) for line in [*READS, *CHANGES, "produce", "tui"]}
-        self.assertEqual(set(), {page for page in commands - covered if not page.startswith(NOT_COVERED)})
+        self.assertEqual(set(), {page for page in _COMMANDS - covered if not page.startswith(NOT_COVERED)})
