@@ -10,7 +10,7 @@ use std::fmt;
 use kr_client::consumer_protocol::decode_assignment;
 use kr_wire::batch::{Batch, Limit};
 use kr_wire::group_records::{GroupMetadataValue, GroupRecord, OffsetCommitValue};
-use kr_wire::ids::TopicId;
+use kr_wire::ids::{Offset, TopicId};
 
 use super::consumer_groups::{ConsumerGroup, PartitionOfTopic};
 use super::streams_groups::{StreamsGroup, Task};
@@ -36,8 +36,6 @@ pub struct Tag {
 #[derive(Debug, Default)]
 pub struct CommittedGroups {
     groups: BTreeMap<String, Group>,
-    /// True while reading the records that survived faults beyond the guarantees. Newer ones may be missing.
-    pub has_gaps: bool,
 }
 
 #[derive(Debug, Default)]
@@ -57,16 +55,17 @@ struct Group {
 }
 
 impl CommittedGroups {
-    /// Processes a newly committed batch.
+    /// Processes a newly committed batch. Below `cleaned_to`, compaction may have removed records that were never observed.
     ///
     /// # Errors
     /// Fails if a record contradicts earlier ones.
-    pub fn learn(&mut self, batch: &Batch<'_>) -> Result<(), String> {
+    pub fn learn(&mut self, batch: &Batch<'_>, cleaned_to: Offset) -> Result<(), String> {
         let payload = batch.payload(Limit::default()).map_err(|e| format!("bad batch: {e}"))?;
         for record in payload.records() {
             let record = record.map_err(|e| format!("bad record: {e}"))?;
             let key = record.key.ok_or("a record of a group without its key")?;
             let decoded = GroupRecord::decode(key, record.value).map_err(|e| format!("bad record: {e}"))?;
+            let has_gaps = record.offset < cleaned_to;
             match decoded {
                 Some(GroupRecord::GroupMetadata(key, Some(value))) => {
                     let group = self.groups.entry(key.group_id.clone()).or_default();
@@ -79,9 +78,9 @@ impl CommittedGroups {
                         .commit(partition, &value)
                         .map_err(|what| format!("I14: group {}: {what}", key.group))?;
                 }
-                Some(record) if self.learn_of_consumers(&record)? => {}
+                Some(record) if self.learn_of_consumers(&record, has_gaps)? => {}
                 Some(record) if self.learn_of_shares(&record)? => {}
-                Some(record) if self.learn_of_streams(&record)? => {}
+                Some(record) if self.learn_of_streams(&record, has_gaps)? => {}
                 // No client deletes groups or offsets, and nothing is old enough to expire.
                 other => return Err(format!("I14: {other:?} was written, which no client requested")),
             }
@@ -90,7 +89,7 @@ impl CommittedGroups {
     }
 
     /// Processes a record of the consumer protocol. Returns false for other records.
-    fn learn_of_consumers(&mut self, record: &GroupRecord) -> Result<bool, String> {
+    fn learn_of_consumers(&mut self, record: &GroupRecord, has_gaps: bool) -> Result<bool, String> {
         use GroupRecord as R;
         let id = match record {
             R::ConsumerGroupMetadata(key, _) | R::ConsumerGroupTargetAssignmentMetadata(key, _) => {
@@ -105,7 +104,7 @@ impl CommittedGroups {
         let group = self.groups.entry(id.clone()).or_default();
         let consumers = group.consumers.get_or_insert_default();
         let is_known =
-            consumers.learn(record, self.has_gaps).map_err(|what| format!("I15: group {id}: {what}"))?;
+            consumers.learn(record, has_gaps).map_err(|what| format!("I15: group {id}: {what}"))?;
         group.generation = consumers.epoch();
         Ok(is_known)
     }
@@ -133,7 +132,7 @@ impl CommittedGroups {
     }
 
     /// Processes a record of the streams protocol. Returns false for other records.
-    fn learn_of_streams(&mut self, record: &GroupRecord) -> Result<bool, String> {
+    fn learn_of_streams(&mut self, record: &GroupRecord, has_gaps: bool) -> Result<bool, String> {
         use GroupRecord as R;
         let id = match record {
             R::StreamsGroupMetadata(key, _)
@@ -146,8 +145,7 @@ impl CommittedGroups {
         };
         let group = self.groups.entry(id.clone()).or_default();
         let streams = group.streams.get_or_insert_default();
-        let is_known =
-            streams.learn(record, self.has_gaps).map_err(|what| format!("I24: group {id}: {what}"))?;
+        let is_known = streams.learn(record, has_gaps).map_err(|what| format!("I24: group {id}: {what}"))?;
         group.generation = streams.epoch();
         Ok(is_known)
     }

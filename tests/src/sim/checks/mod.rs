@@ -56,6 +56,9 @@ pub struct Checks {
     pub shares: SharedRecords,
     /// True while partitions may have lost committed records. Only the quorum is checked then.
     is_lenient: bool,
+    /// Highest offset that the cleaner of any replica has reached while the checks were lenient. A follower that
+    /// fetches from a compacted log lacks records, although its own cleaner has not run.
+    cleaned_to: BTreeMap<PartitionName, Offset>,
     quorum_leaders: BTreeMap<i32, i32>,
     votes: BTreeMap<(i32, i32), i32>,
     leaders: BTreeMap<(PartitionName, i32), i32>,
@@ -104,6 +107,7 @@ impl Checks {
             transactions: CommittedTransactions::default(),
             shares: SharedRecords::default(),
             is_lenient: plan.mode == Mode::Beyond,
+            cleaned_to: BTreeMap::new(),
             quorum_leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
             leaders: BTreeMap::new(),
@@ -133,10 +137,21 @@ impl Checks {
         self.check_quorum(id, life, node, disk).map_err(labelled)?;
         self.check_image(id, node).map_err(labelled)?;
         if self.is_lenient {
+            self.note_cleaned_offsets(node);
             return Ok(());
         }
         self.check_replicas(id, node).map_err(labelled)?;
         self.check_groups(id, node).map_err(labelled)
+    }
+
+    fn note_cleaned_offsets(&mut self, node: Inspection<'_>) {
+        for replica in node.replicas() {
+            let ((topic, partition), Some(offset)) = (replica.key(), replica.log().cleaned_to()) else {
+                continue;
+            };
+            let highest = self.cleaned_to.entry((topic, partition.0)).or_default();
+            *highest = offset.max(*highest);
+        }
     }
 
     /// Returns true if committed records may have been lost.
@@ -155,20 +170,20 @@ impl Checks {
         self.is_lenient = false;
         // Lost records may be replaced by others with the same offsets.
         self.shares = SharedRecords::default();
-        self.groups.has_gaps = true;
         for node in nodes {
             for replica in node.replicas().filter(|replica| replica.leads()) {
                 let (topic, partition) = replica.key();
                 let committed = self.partitions.entry((topic, partition.0)).or_default();
                 let groups = &mut self.groups;
                 let is_of_groups = replica.topic() == groups::OFFSETS_TOPIC;
-                let learn = |batch: &Batch<'_>| if is_of_groups { groups.learn(batch) } else { Ok(()) };
+                let cleaned_to = self.cleaned_to.get(&(topic, partition.0)).copied().unwrap_or_default();
+                let learn =
+                    |batch: &Batch<'_>| if is_of_groups { groups.learn(batch, cleaned_to) } else { Ok(()) };
                 committed
                     .adopt(replica.log(), replica.high_watermark(), learn)
                     .map_err(|what| format!("{what} ({}-{partition})", replica.topic()))?;
             }
         }
-        self.groups.has_gaps = false;
         Ok(())
     }
 

@@ -116,7 +116,7 @@ impl Checks {
                 OFFSETS_TOPIC => committed.log.compare_and_extend(log, from, high_watermark, |batch| {
                     match batch.header.attributes.is_transactional() {
                         true => self.transactions.learn_offsets((OFFSETS_TOPIC.to_owned(), name.1), batch),
-                        false => self.groups.learn(batch),
+                        false => self.groups.learn(batch, Offset::ZERO),
                     }
                 }),
                 LEDGER => committed.log.compare_and_extend(log, from, high_watermark, |batch| {
