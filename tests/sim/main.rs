@@ -69,8 +69,9 @@ fn run_seeds(options: &Options) -> bool {
     );
     let sum = |count: fn(&Report) -> usize| reports.values().map(count).sum::<usize>();
     println!(
-        "{} changes of the voters, {} replaced disks, {} brokers added and removed",
+        "{} changes of the voters committed and {} truncated, {} replaced disks, {} brokers added and removed",
         sum(|report| report.voter_changes),
+        sum(|report| report.truncated_voter_changes),
         sum(|report| report.replaced_disks),
         sum(|report| report.has_removed_broker.into())
     );
@@ -139,6 +140,7 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>, steps: Option<u64>, with_l
             virtual_us: 0,
             records: 0,
             voter_changes: 0,
+            truncated_voter_changes: 0,
             replaced_disks: 0,
             has_removed_broker: false,
             failure: Some(format!("panicked: {}", text.unwrap_or_default())),

@@ -16,7 +16,7 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
 #[test]
 fn invariants_hold_under_faults() {
     let mut empty = 0;
-    let mut changes = [0; 3];
+    let mut changes = [0; 4];
     for seed in 0..SEEDS {
         let report = run(seed, Mode::Within, None);
         assert_eq!(
@@ -27,8 +27,12 @@ fn invariants_hold_under_faults() {
         changes[0] += report.voter_changes;
         changes[1] += report.replaced_disks;
         changes[2] += usize::from(report.has_removed_broker);
+        changes[3] += report.truncated_voter_changes;
     }
-    assert!(!changes.contains(&0), "changes of voters, disks and brokers: {changes:?}");
+    assert!(
+        !changes.contains(&0),
+        "changes of voters, disks and brokers, and truncated changes: {changes:?}"
+    );
     // With short retention, all records of a short run can be deleted.
     assert!(empty * 10 < SEEDS, "{empty} of {SEEDS} seeds have no records");
 }

@@ -19,7 +19,7 @@ use super::net::CLIENTS;
 use super::plan::Mode;
 use super::processes::Death;
 use super::shape::has_replicas;
-use super::simulation::Simulation;
+use super::simulation::{Phase, Simulation};
 
 /// Kinds of faults, in the order of [`super::plan::FaultPlan::weights`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,6 +140,19 @@ impl Simulation {
             }
             _ => {}
         }
+    }
+
+    /// May cut the quorum's leader off from the other nodes before it has sent the change of the voters that it has just
+    /// appended. If they elect another leader in the meantime, it has to truncate the change.
+    pub(super) fn interrupt_voter_change(&mut self, leader: i32) {
+        if self.phase != Phase::Chaos || !self.plan.interrupts_voter_changes || !self.chance.percent(30) {
+            return;
+        }
+        let at = self.agenda.now();
+        self.trace.line(at, || format!("node {leader} is cut off after it changed the voters"));
+        let others = self.machines.keys().filter(|other| **other != leader);
+        let directions = others.flat_map(|other| [(leader, *other), (*other, leader)]).collect();
+        self.cut(directions);
     }
 
     /// Returns true if one more process may stop. Keeps a majority of controllers running most of the time.

@@ -52,6 +52,8 @@ pub struct Report {
     pub records: i64,
     /// Number of committed additions and removals of voters.
     pub voter_changes: usize,
+    /// Number of times that a node has truncated a change of the voters.
+    pub truncated_voter_changes: usize,
     /// Number of replaced disks.
     pub replaced_disks: usize,
     /// True if a broker was added and removed again.

@@ -59,6 +59,8 @@ pub enum Mutant {
     CleanedSegmentNotSynced,
     /// The leader changes the voters while the previous change is not committed.
     VoterChangesOverlap,
+    /// A node keeps the voters of records that it has truncated.
+    TruncationKeepsVoters,
     /// A node keeps its voters when it loads a snapshot from the leader.
     SnapshotKeepsVoters,
     /// A controller with a new disk votes in place of the voter that had its id.
@@ -73,7 +75,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Self; 30] = [
+    pub const ALL: [Self; 31] = [
         Self::HighWatermarkIgnoresOwnEpoch,
         Self::TruncateToHighWatermark,
         Self::AlterPartitionIgnoresEpochs,
@@ -99,6 +101,7 @@ impl Mutant {
         Self::LastValueCleaned,
         Self::CleanedSegmentNotSynced,
         Self::VoterChangesOverlap,
+        Self::TruncationKeepsVoters,
         Self::SnapshotKeepsVoters,
         Self::VotesIgnoreDirectory,
         Self::FetchesIgnoreDirectory,
@@ -134,6 +137,7 @@ impl Mutant {
             Self::LastValueCleaned => "last-value-cleaned",
             Self::CleanedSegmentNotSynced => "cleaned-segment-not-synced",
             Self::VoterChangesOverlap => "voter-changes-overlap",
+            Self::TruncationKeepsVoters => "truncation-keeps-voters",
             Self::SnapshotKeepsVoters => "snapshot-keeps-voters",
             Self::VotesIgnoreDirectory => "votes-ignore-directory",
             Self::FetchesIgnoreDirectory => "fetches-ignore-directory",
@@ -177,6 +181,7 @@ impl Mutant {
             Self::LastValueCleaned => mutants.log = Some(LogMutant::LastValueCleaned),
             Self::CleanedSegmentNotSynced => mutants.log = Some(LogMutant::CleanedSegmentNotSynced),
             Self::VoterChangesOverlap => mutants.raft.voter_changes_overlap = true,
+            Self::TruncationKeepsVoters => mutants.raft.truncation_keeps_voters = true,
             Self::SnapshotKeepsVoters => mutants.raft.snapshot_keeps_voters = true,
             Self::VotesIgnoreDirectory => mutants.raft.votes_ignore_directory = true,
             Self::FetchesIgnoreDirectory => mutants.raft.fetches_ignore_directory = true,

@@ -150,6 +150,8 @@ pub struct Plan {
     pub shape: ShapePlan,
     /// True if the quorum is dynamic from the start. Otherwise it is upgraded, unless the shape is fixed.
     pub starts_dynamic: bool,
+    /// True if the quorum's leader is often cut off just after it has appended a change of the voters.
+    pub interrupts_voter_changes: bool,
     /// Planted bug, if any.
     pub mutant: Option<Mutant>,
 }
@@ -223,6 +225,7 @@ impl Plan {
             streams_members: if chance.percent(50) { chance.between(2, 3) as usize } else { 0 },
             shape: ShapePlan::draw(mode, chance),
             starts_dynamic: chance.percent(50),
+            interrupts_voter_changes: chance.percent(50),
             mutant,
         }
     }

@@ -188,6 +188,9 @@ impl Simulation {
         {
             self.fail(what);
         }
+        if let Some(leader) = self.checks.voters.just_changed_by.take() {
+            self.interrupt_voter_change(leader);
+        }
         for output in outputs {
             if self.machines[&id].node.is_some() {
                 self.perform(id, output);

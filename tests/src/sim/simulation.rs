@@ -130,6 +130,7 @@ impl Simulation {
             virtual_us: self.agenda.now(),
             records,
             voter_changes: self.checks.voters.changes(),
+            truncated_voter_changes: self.checks.voters.truncations,
             replaced_disks: self.shape.replaced_disks,
             has_removed_broker: self.shape.has_removed_broker(),
             failure: self.failure,

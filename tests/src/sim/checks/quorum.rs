@@ -70,6 +70,10 @@ impl Checks {
         memo.key = Some(node.replica_key());
         let earlier_voters = (!node.voters().keys().eq(memo.voters.iter().copied()))
             .then(|| std::mem::replace(&mut memo.voters, node.voters().keys().collect()));
+        if earlier_voters.is_some() {
+            self.voters.just_changed_by = was_leader.then_some(id);
+            self.voters.truncations += usize::from(memo.life == life && status.log_end < memo.end);
+        }
         if is_new {
             self.check_election(id, epoch, leader, voted, disk)?;
             let candidate = voted.filter(|voted| *voted != id).and_then(|voted| self.nodes.get(&voted));

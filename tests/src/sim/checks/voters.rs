@@ -18,6 +18,10 @@ pub type VoterKeys = BTreeSet<ReplicaKey>;
 #[derive(Debug, Default)]
 pub struct CommittedVoters {
     sets: Vec<(Offset, VoterKeys)>,
+    /// Leader that has appended a change in the latest event.
+    pub just_changed_by: Option<i32>,
+    /// Number of times that a node has truncated a change.
+    pub truncations: usize,
 }
 
 impl CommittedVoters {
