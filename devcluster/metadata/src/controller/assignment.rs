@@ -17,13 +17,14 @@ fn invalid(message: String) -> Refusal {
 }
 
 impl Controller {
-    /// Returns a placer for all brokers that are neither shutting down nor cordoned.
+    /// Returns a placer for all brokers that are neither shutting down nor cordoned. A broker that has finished its
+    /// shutdown is fenced, and gets followers like any other fenced broker.
     pub(super) fn placer(&mut self) -> Placer {
         let usable = |b: &Broker| UsableBroker { id: b.id, rack: b.rack.clone(), fenced: b.fenced };
         let brokers: Vec<UsableBroker> = self
             .image
             .brokers()
-            .filter(|b| !b.in_controlled_shutdown && !b.is_cordoned())
+            .filter(|b| (b.fenced || !b.in_controlled_shutdown) && !b.is_cordoned())
             .map(usable)
             .collect();
         Placer::new(brokers, &mut self.rng)

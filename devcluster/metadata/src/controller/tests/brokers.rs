@@ -9,7 +9,7 @@ use kr_wire::messages::{
 };
 use kr_wire::metadata_records::MetadataRecord;
 
-use super::{SESSION, TestCluster, directory, nodes, s};
+use super::{SESSION, TestCluster, directory, nodes, placed, s};
 
 #[test]
 fn broker_is_fenced_until_it_has_read_its_registration() {
@@ -216,6 +216,27 @@ fn controlled_shutdown_waits_until_other_brokers_have_read_the_changes() {
     assert!(cluster.image().broker(NodeId(1)).unwrap().fenced);
     let restarted = cluster.registration(1, 77);
     assert_eq!(cluster.register(&restarted).error_code, 0, "a stopped broker can register immediately");
+}
+
+#[test]
+fn broker_gets_new_replicas_after_its_shutdown_but_not_during_it() {
+    let mut cluster = TestCluster::new();
+    cluster.start_brokers(&[1, 2, 3]);
+    cluster.create_topic("t", &[&[1, 2, 3]]);
+    let leave = cluster.heartbeat_of(1).with_want_shut_down(true);
+    cluster.send_heartbeat(&leave);
+    let during = cluster.create_topics(vec![placed("u", 1, 3)]);
+    assert_eq!(during.topics[0].error_code, ErrorCode::INVALID_REPLICATION_FACTOR.0);
+
+    for broker in [2, 3] {
+        let heartbeat = cluster.heartbeat_of(broker);
+        cluster.send_heartbeat(&heartbeat);
+    }
+    assert!(cluster.send_heartbeat(&leave).should_shut_down);
+    assert_eq!(cluster.create_topics(vec![placed("u", 1, 3)]).topics[0].error_code, 0);
+    let created = cluster.partition("u", 0);
+    assert_eq!((created.replicas.len(), created.isr.len()), (3, 2));
+    assert!(!created.isr.contains(&NodeId(1)));
 }
 
 #[test]
