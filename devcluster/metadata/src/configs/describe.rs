@@ -13,6 +13,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 
 use super::Scope;
+use super::normal_form::normal_form;
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
 use crate::image::ResourceType;
 use crate::refusal::Refusal;
@@ -99,7 +100,7 @@ impl<'a> Scope<'a> {
         keys.map(|key| {
             let mut synonyms = synonyms(key);
             if let Some(own) = self.configs.get(kind, name, key.name) {
-                synonyms.insert(0, (key.name.to_owned(), Some(own.to_owned()), own_source));
+                synonyms.insert(0, (key.name.to_owned(), Some(normal_form(key, own)), own_source));
             }
             let source = synonyms.first().map_or(Source::Default, |s| s.2);
             let value = match (kind, synonyms.first()) {
@@ -108,6 +109,7 @@ impl<'a> Scope<'a> {
                 (_, Some((_, value, _))) => value.clone(),
                 (_, None) => key.default.map(str::to_owned),
             };
+            let value = value.map(|value| normal_form(key, &value));
             result(key.name, value, source, synonyms, Some(key), options)
         })
         .collect()
@@ -166,7 +168,10 @@ impl<'a> Scope<'a> {
         let synonyms = self.synonyms(name, key.is_none_or(Key::is_sensitive));
         let source = synonyms.first().map_or(Source::Default, |s| s.2);
         // Value of the key itself. A synonym could have another unit.
-        let value = BROKER_TIERS.iter().find_map(|tier| self.in_tier(*tier, name)).map(str::to_owned);
+        let value = BROKER_TIERS.iter().find_map(|tier| self.in_tier(*tier, name));
+        // Only the keys without a listener prefix are parsed.
+        let value = value
+            .map(|value| broker_key(name).map_or_else(|| value.to_owned(), |key| normal_form(key, value)));
         let read_only = key.is_some_and(|k| k.update == Update::ReadOnly);
         result(name, value, source, synonyms, key, options).with_read_only(read_only)
     }
