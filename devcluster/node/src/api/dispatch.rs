@@ -215,9 +215,6 @@ impl Node {
     }
 
     fn forward(&mut self, ctx: &Context, request: RequestKind, frame: Option<Bytes>) {
-        if self.is_active_controller() {
-            return self.serve(&ctx.forwarded(), request.into(), None);
-        }
         let answer = self.forward_driver().add(ctx, request, frame);
         self.env.answer(ctx.token, answer);
     }

@@ -98,7 +98,9 @@ impl AutoCreate {
 }
 
 /// Returns the settings for an automatically created topic.
-fn creatable(name: &str, settings: &Settings) -> CreatableTopic {
+fn creatable(name: &str, env: &Env) -> CreatableTopic {
+    let settings = &env.settings;
+    let is_set = |property: &str| env.properties.contains_key(property);
     let topic = CreatableTopic::default().with_name(TopicName(StrBytes::from_string(name.to_owned())));
     let (partitions, replicas, configs) = match name {
         CONSUMER_OFFSETS => (
@@ -116,7 +118,12 @@ fn creatable(name: &str, settings: &Settings) -> CreatableTopic {
             settings.share_state_topic_replication_factor,
             share_state_configs(settings),
         ),
-        _ => (settings.num_partitions, settings.default_replication_factor, Vec::new()),
+        // With -1, the default of the controller applies.
+        _ => (
+            if is_set("num.partitions") { settings.num_partitions } else { -1 },
+            if is_set("default.replication.factor") { settings.default_replication_factor } else { -1 },
+            Vec::new(),
+        ),
     };
     let configs = configs.into_iter().map(|(key, value)| {
         CreatableTopicConfig::default()
@@ -167,8 +174,7 @@ impl AutoCreate {
         }
         self.in_flight = true;
         let specified = &self.specified;
-        let topic =
-            |name: &String| specified.get(name).cloned().unwrap_or_else(|| creatable(name, &env.settings));
+        let topic = |name: &String| specified.get(name).cloned().unwrap_or_else(|| creatable(name, env));
         let topics = names.iter().map(topic).collect();
         let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(TIMEOUT_MS);
         if !env.call_controller(quorum, CallTag::AutoCreate, RequestKind::CreateTopics(request)) {

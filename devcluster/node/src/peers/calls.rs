@@ -59,7 +59,8 @@ impl Env {
         true
     }
 
-    fn call_self(&mut self, listener: Listener, tag: CallTag, request: RequestKind) {
+    /// Sends a request to a listener of this node.
+    pub(super) fn call_self(&mut self, listener: Listener, tag: CallTag, request: RequestKind) {
         let api_key = kr_wire::message::request_key(&request);
         let api_version = kr_wire::api::row(api_key).map_or(0, |row| row.max);
         let client_id = Some(self.config.node_id.to_string());

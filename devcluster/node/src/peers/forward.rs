@@ -1,7 +1,7 @@
 //! Client requests that a broker forwards to the active controller (KIP-590).
 //!
-//! If this node is the active controller, it handles them itself. Otherwise they are sent in an Envelope. While there
-//! is no active controller, a limited number of requests waits for one.
+//! They are sent in an Envelope, even if this node is the active controller, and are repeated if the controller
+//! changes. While there is no active controller, a limited number of requests waits for one.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -15,7 +15,8 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::EnvelopeRequest;
 use kr_wire::time::Mono;
 
-use crate::env::{Env, LocalEvent};
+use crate::env::Env;
+use crate::event::Listener;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::quorum::Quorum;
 use crate::request::{Answer, Context, Token, refusals};
@@ -23,7 +24,7 @@ use crate::request::{Answer, Context, Token, refusals};
 /// Maximum time for which a request waits for a controller.
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
-/// Maximum number of requests that wait at the same time.
+/// Maximum number of requests that wait for an election. Those that were sent are limited for each connection.
 const MAX_WAITING: usize = 1000;
 
 /// Forwarded requests without a response.
@@ -61,10 +62,10 @@ impl ForwardDriver<'_> {
     /// Sends a client's request to the active controller, as soon as there is one. `frame` has the header and body in the
     /// client's encoding, unless the request was changed.
     pub(crate) fn add(&mut self, ctx: &Context, request: RequestKind, frame: Option<Bytes>) -> Answer {
-        if self.forwards.waiting.len() >= MAX_WAITING {
+        if self.quorum.leader().is_none() && self.forwards.waiting.len() >= MAX_WAITING {
             return refusals::answer(
                 &request,
-                ErrorCode::NOT_CONTROLLER,
+                ErrorCode::REQUEST_TIMED_OUT,
                 "too many requests wait for a controller",
             );
         }
@@ -87,29 +88,25 @@ impl ForwardDriver<'_> {
             self.forwards.waiting.remove(&token);
             return;
         }
-        if self.is_active_controller {
-            let forward = self.forwards.waiting.remove(&token);
-            let request = forward.map(|forward| Box::new((forward.ctx.forwarded(), forward.request)));
-            return self.env.local_events.extend(request.map(LocalEvent::Request));
-        }
+        let leader = self.quorum.leader().filter(|id| *id != self.env.config.node_id);
+        let remote = leader.and_then(|leader| Some((leader, self.quorum.address(leader)?)));
         // No active controller is known, or this node is about to become it. A timer is needed, because no other event
         // may cause a retry.
-        let leader = self.quorum.leader().filter(|id| *id != self.env.config.node_id);
-        let found = leader.and_then(|leader| Some((leader, self.quorum.address(leader)?)));
-        let Some((leader, (host, port))) = found else { return self.retry_later() };
+        if remote.is_none() && !self.is_active_controller {
+            return self.retry_later();
+        }
         let Some(forward) = self.forwards.waiting.get_mut(&token).filter(|f| !f.in_flight) else { return };
         forward.in_flight = true;
         let mut request = EnvelopeRequest::default();
         request.request_data = forward.whole.clone();
         request.request_principal = Some(forward.ctx.principal.encode());
         request.client_host_address = address_bytes(forward.ctx.client);
-        let call = Call {
-            tag: CallTag::Forward { token },
-            body: CallBody::message(RequestKind::Envelope(request)),
-            timeout: MAX_WAIT,
+        let (tag, request) = (CallTag::Forward { token }, RequestKind::Envelope(request));
+        let Some((leader, (host, port))) = remote else {
+            return self.env.call_self(Listener::Controller, tag, request);
         };
-        let purpose = Purpose::Forward(leader);
-        self.env.call(purpose, (&host, port), call);
+        let call = Call { tag, body: CallBody::message(request), timeout: MAX_WAIT };
+        self.env.call(Purpose::Forward(leader), (&host, port), call);
     }
 
     /// Handles the response of the controller, or the failure of the request.

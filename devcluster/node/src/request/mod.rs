@@ -84,11 +84,6 @@ impl Context {
     ) -> Option<ErrorCode> {
         self.injected_errors.as_ref()?.of_topic(topic, Some(partition.0), timing)
     }
-
-    /// Returns the context in which this node, as the active controller, serves a request that came to its broker.
-    pub(crate) fn forwarded(&self) -> Self {
-        Self { listener: Listener::Controller, ..self.clone() }
-    }
 }
 
 /// Result of a handler.
