@@ -262,7 +262,7 @@ static TABLE: &[Row] = table! {
             REQUEST_TIMED_OUT];
 
     // Security.
-    DescribeAcls => view(describe_acls::handle), none, [OnCluster(Describe)]
+    DescribeAcls => view(describe_acls::handle), view(describe_acls::handle), [OnCluster(Describe)]
         | Request Before [CLUSTER_AUTHORIZATION_FAILED SECURITY_DISABLED];
     CreateAcls => forward, controller(Controller::create_acls), [OnCluster(Alter)]
         | Request Before [CLUSTER_AUTHORIZATION_FAILED NOT_CONTROLLER REQUEST_TIMED_OUT SECURITY_DISABLED];

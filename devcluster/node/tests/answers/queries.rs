@@ -279,3 +279,16 @@ fn leader_endpoint_uses_the_host_that_the_fetcher_dialled() {
     assert_eq!(answer.topics[0].partitions[0].error, ErrorCode::FENCED_LEADER_EPOCH);
     assert_eq!(answer.node_endpoints[0].host.as_str(), DIALLED);
 }
+
+#[test]
+fn controller_describes_topic_configs_in_their_normal_form() {
+    let mut solo = Solo::start(&[("log.preallocate", "TRUE")]);
+    created(&mut solo, "orders");
+    let resource = m::describe_configs_request::DescribeConfigsResource::default()
+        .with_resource_type(2)
+        .with_resource_name(name("orders"))
+        .with_configuration_keys(Some(vec![name("preallocate")]));
+    let request = m::DescribeConfigsRequest::default().with_resources(vec![resource]);
+    let answer = answer!(solo, Controller, 4, DescribeConfigs, request);
+    assert_eq!(answer.results[0].configs[0].value.as_deref(), Some("true"));
+}

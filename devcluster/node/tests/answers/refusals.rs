@@ -69,7 +69,8 @@ fn acls_quotas_and_users_are_stored_and_described() {
         .with_resource_name_filter(None)
         .with_principal_filter(None)
         .with_host_filter(None);
-    let answer = solo.call(Listener::Broker, 3, &RequestKind::DescribeAcls(any));
+    let answer = solo.call(Listener::Broker, 3, &RequestKind::DescribeAcls(any.clone()));
+    assert_eq!(solo.call(Listener::Controller, 3, &RequestKind::DescribeAcls(any)), answer);
     let ResponseKind::DescribeAcls(answer) = answer else { panic!("unexpected response") };
     assert_eq!(answer.resources[0].acls[0].principal.as_str(), "User:ann");
     let user = m::alter_client_quotas_request::EntityData::default()

@@ -15,17 +15,16 @@ use kr_wire::messages::describe_configs_request::DescribeConfigsResource;
 use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use kr_wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
-use crate::event::Listener;
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeConfigs.
-pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeConfigsRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeConfigsRequest) -> Answer {
     let results = request.resources.iter().map(|resource| {
         let answer = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        match describe_resource(view, ctx.listener, resource, request) {
+        match describe_resource(view, resource, request) {
             Ok(configs) => answer.with_error_message(None).with_configs(configs),
             Err((code, message)) => answer.with_error_code(code.0).with_error_message(message),
         }
@@ -34,22 +33,11 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCo
     Answer::now(ResponseKind::DescribeConfigs(response))
 }
 
-/// Checks that a listener describes resources of this type.
-fn check_kind(listener: Listener, resource_type: i8) -> Result<(), (ErrorCode, Option<StrBytes>)> {
-    if listener == Listener::Controller && resource_type != ResourceType::Broker.to_wire() {
-        let message = format!("a controller does not describe resources of type {resource_type}");
-        return Err((ErrorCode::INVALID_REQUEST, Some(StrBytes::from_string(message))));
-    }
-    Ok(())
-}
-
 fn describe_resource(
     view: &ClusterView<'_>,
-    listener: Listener,
     resource: &DescribeConfigsResource,
     request: &DescribeConfigsRequest,
 ) -> Result<Vec<DescribeConfigsResourceResult>, (ErrorCode, Option<StrBytes>)> {
-    check_kind(listener, resource.resource_type)?;
     let name = resource.resource_name.as_str();
     if resource.resource_type == ResourceType::Topic.to_wire() {
         if let Err(error) = topic_name::check(name) {
@@ -68,16 +56,4 @@ fn describe_resource(
     view.configs()
         .describe(resource.resource_type, name, &options)
         .map_err(|refusal| (refusal.code, refusal.text()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_controller_describes_nodes_only() {
-        assert_eq!(check_kind(Listener::Controller, ResourceType::Broker.to_wire()), Ok(()));
-        assert!(check_kind(Listener::Controller, ResourceType::Topic.to_wire()).is_err());
-        assert_eq!(check_kind(Listener::Broker, ResourceType::Topic.to_wire()), Ok(()));
-    }
 }
