@@ -219,6 +219,12 @@ impl NodeConfig {
         Ok(listeners)
     }
 
+    /// Returns the name of the controllers' listener.
+    pub(crate) fn controller_listener(&self) -> String {
+        // A node with an invalid name does not start.
+        listeners::controller_name(&self.properties).unwrap_or_default()
+    }
+
     /// Returns the listeners that the roles of this node have.
     pub(crate) fn own_listeners<'a>(
         &self,

@@ -20,7 +20,6 @@ use crate::broker::replica::Found;
 use crate::config::{NodeConfig, QuorumMode, Settings, SettingsError, Voter};
 use crate::controller::ControllerState;
 use crate::env::Env;
-use crate::event::CONTROLLER_LISTENER;
 use crate::log_dirs::LogDirs;
 use crate::network::login::rules::check_key_sets;
 use crate::node::Node;
@@ -140,15 +139,15 @@ fn initial_voters(config: &NodeConfig) -> Result<Option<VoterSet>, StartError> {
     let QuorumMode::Dynamic { initial_voters } = &config.quorum else { return Ok(None) };
     let voters = initial_voters.iter().map(|(id, directory)| {
         let voter = config.voters.iter().find(|voter| voter.id == *id).ok_or(StartError::NoAddress(*id))?;
-        Ok((*id, raft_voter(voter, Some(*directory))))
+        Ok((*id, raft_voter(config, voter, Some(*directory))))
     });
     let voters = VoterSet::new(voters.collect::<Result<Vec<_>, StartError>>()?);
     Ok((!voters.is_empty()).then_some(voters))
 }
 
-fn raft_voter(voter: &Voter, directory: Option<DirectoryId>) -> RaftVoter {
+fn raft_voter(config: &NodeConfig, voter: &Voter, directory: Option<DirectoryId>) -> RaftVoter {
     let endpoint =
-        Endpoint { listener: CONTROLLER_LISTENER.to_owned(), host: voter.host.clone(), port: voter.port };
+        Endpoint { listener: config.controller_listener(), host: voter.host.clone(), port: voter.port };
     RaftVoter { directory, endpoints: vec![endpoint], kraft_versions: KRAFT_VERSIONS }
 }
 
@@ -300,7 +299,8 @@ fn load_quorum(
 const METADATA_TAIL_BYTES: usize = 1 << 20;
 
 fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId) -> kr_raft::Config {
-    let controllers = VoterSet::new(config.voters.iter().map(|voter| (voter.id, raft_voter(voter, None))));
+    let controllers =
+        VoterSet::new(config.voters.iter().map(|voter| (voter.id, raft_voter(config, voter, None))));
     let base = if settings.hints { Timers::fast() } else { Timers::real() };
     let timers = Timers {
         election_timeout: settings.quorum_election_timeout,

@@ -14,7 +14,7 @@
 //! | `broker(f)` | `&mut BrokerDriver, ctx, R` | uses several parts of the broker |
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
 //! | `raft(f)` | `ctx, R`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
-//! | `voters(f)` | `&Image, &R` | like `raft`, for changes of the voters |
+//! | `voters(f)` | `&ClusterView, &R` | like `raft`, for changes of the voters |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
 //! | `for_sender(f)` | `&mut Controller, &ClusterView, ctx, &R` | like `controller`, if the outcome depends on the sender |
 //! | `forward`, `forward(f)` | `&ClusterView, &R` | sent to the active controller, without the items that `f` rejects |
@@ -85,7 +85,7 @@ macro_rules! route {
     (Fetch, raft, $f:path) => { Some(Route::Raft(|view, ctx, body| $f(view, ctx, &request!(Fetch, body)))) };
     ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, request!($api, body)))) };
     ($api:ident, voters, $f:path) => {
-        Some(Route::Raft(|view, _, body| Ok($f(view.image, &request!($api, body)))))
+        Some(Route::Raft(|view, _, body| Ok($f(view, &request!($api, body)))))
     };
     ($api:ident, controller, $f:path) => {
         Some(Route::Controller(|controller, request, call, _| {

@@ -197,7 +197,8 @@ fn entries<'a>(properties: &'a Properties, property: &str) -> impl Iterator<Item
     list(properties.get(property).map_or("", String::as_str))
 }
 
-fn controller_name(properties: &Properties) -> Result<String, ListenerError> {
+/// Returns the name of the controllers' listener.
+pub(super) fn controller_name(properties: &Properties) -> Result<String, ListenerError> {
     const PROPERTY: &str = "controller.listener.names";
     match entries(properties, PROPERTY).collect::<Vec<_>>()[..] {
         [] => Ok(CONTROLLER_LISTENER.to_owned()),

@@ -8,7 +8,6 @@ use kr_wire::messages::controller_registration_request::{Feature, Listener};
 
 use crate::config::NodeConfig;
 use crate::env::Env;
-use crate::event::CONTROLLER_LISTENER;
 use crate::network::links::CallTag;
 use crate::quorum::Quorum;
 
@@ -58,7 +57,7 @@ impl ControllerRegistration {
 
 fn request(config: &NodeConfig, incarnation: Uuid) -> RequestKind {
     let listener = Listener::default()
-        .with_name(CONTROLLER_LISTENER.into())
+        .with_name(config.controller_listener().into())
         .with_host(config.host.clone().into())
         .with_port(config.controller_port);
     let features = features::supported().into_iter().map(|(name, min, max)| {

@@ -174,3 +174,15 @@ fn broker_with_a_new_disk_rejoins_the_isr() {
     bench.start_node(3);
     bench.run_until("node 3 is in the ISR", |bench| under_replicated(bench) == 0);
 }
+
+#[test]
+fn voter_is_added_with_the_configured_name_of_its_listener() {
+    let mut bench = Bench::start_with(|config| {
+        two_voters(config);
+        config.properties.insert("controller.listener.names".to_owned(), "CTRL".to_owned());
+    });
+    assert_eq!(add(&mut bench, addition(3)), ErrorCode::INVALID_REQUEST);
+    let mut request = addition(3);
+    request.listeners[0].name = "CTRL".into();
+    assert_eq!(add(&mut bench, request), ErrorCode::NONE);
+}

@@ -14,7 +14,7 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use kr_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse};
 
-use crate::event::{CONTROLLER_LISTENER, Listener};
+use crate::event::Listener;
 use crate::network::advertised::{self, Advertised};
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
@@ -84,9 +84,9 @@ fn described_controllers(view: &ClusterView<'_>, ctx: &Context) -> Vec<Advertise
     let registered =
         image.controllers().map(|controller| controller.id).filter(|_| voters.kraft_version() > 0);
     let ids: BTreeSet<NodeId> = voters.ids().chain(registered).collect();
+    let listener = &view.settings.listeners.controller.name;
     let controllers = ids.into_iter().filter_map(|id| {
-        let endpoint =
-            image.controller(id).and_then(|c| c.endpoints.iter().find(|e| e.name == CONTROLLER_LISTENER));
+        let endpoint = image.controller(id).and_then(|c| c.endpoints.iter().find(|e| e.name == *listener));
         let of_quorum = || view.raft.endpoints(id).first().map(|e| (&e.host, e.port));
         let (host, port) = endpoint.map(|e| (&e.host, e.port)).or_else(of_quorum)?;
         Some(Advertised {

@@ -10,18 +10,17 @@
 use std::time::Duration;
 
 use kr_kafka::features::KRAFT_VERSION;
-use kr_metadata::Image;
 use kr_raft::{
     AddVoterRequest, Endpoint, Refusal, RemoveVoterRequest, ReplicaKey, Request, Voter, VoterChangeError,
 };
 use kr_wire::ids::NodeId;
 use kr_wire::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest};
 
-use crate::event::CONTROLLER_LISTENER;
 use crate::quorum::raft_messages::{cluster_id, directory};
+use crate::view::ClusterView;
 
 /// Converts AddRaftVoter for the raft state machine.
-pub(crate) fn add(image: &Image, request: &AddRaftVoterRequest) -> Request {
+pub(crate) fn add(view: &ClusterView<'_>, request: &AddRaftVoterRequest) -> Request {
     let timeout = u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0);
     Request::AddVoter(AddVoterRequest {
         cluster_id: cluster_id(request.cluster_id.as_ref()),
@@ -29,14 +28,14 @@ pub(crate) fn add(image: &Image, request: &AddRaftVoterRequest) -> Request {
             id: NodeId(request.voter_id),
             directory: directory(request.voter_directory_id),
         },
-        voter: registered_voter(image, request),
+        voter: registered_voter(view, request),
         timeout: timeout.map(Duration::from_millis),
         ack_when_committed: request.ack_when_committed,
     })
 }
 
 /// Converts RemoveRaftVoter for the raft state machine.
-pub(crate) fn remove(_: &Image, request: &RemoveRaftVoterRequest) -> Request {
+pub(crate) fn remove(_: &ClusterView<'_>, request: &RemoveRaftVoterRequest) -> Request {
     Request::RemoveVoter(RemoveVoterRequest {
         cluster_id: cluster_id(request.cluster_id.as_ref()),
         replica: ReplicaKey {
@@ -50,16 +49,18 @@ pub(crate) fn remove(_: &Image, request: &RemoveRaftVoterRequest) -> Request {
 ///
 /// Kafka connects to the requested address instead. Here, a node logs in on each connection with the secret of the
 /// cluster, which must not be sent to an address that a client chose.
-fn registered_voter(image: &Image, request: &AddRaftVoterRequest) -> Result<Voter, VoterChangeError> {
-    let id = NodeId(request.voter_id);
-    let Some(requested) =
-        request.listeners.iter().find(|listener| listener.name.as_str() == CONTROLLER_LISTENER)
+fn registered_voter(
+    view: &ClusterView<'_>,
+    request: &AddRaftVoterRequest,
+) -> Result<Voter, VoterChangeError> {
+    let (id, name) = (NodeId(request.voter_id), &view.settings.listeners.controller.name);
+    let Some(requested) = request.listeners.iter().find(|listener| listener.name.eq_ignore_ascii_case(name))
     else {
-        let message = format!("the request has no address of the listener {CONTROLLER_LISTENER}");
+        let message = format!("the request has no address of the listener {name}");
         return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
     };
-    let registered = image.controller(id).and_then(|controller| {
-        Some((controller, controller.endpoints.iter().find(|endpoint| endpoint.name == CONTROLLER_LISTENER)?))
+    let registered = view.image.controller(id).and_then(|controller| {
+        Some((controller, controller.endpoints.iter().find(|endpoint| endpoint.name == *name)?))
     });
     // A controller that has just started registers soon, so the client may try again.
     let (controller, endpoint) = registered.ok_or_else(|| {
