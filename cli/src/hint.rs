@@ -143,10 +143,11 @@ impl Target {
             _ if has(&WITHOUT_CLUSTER) => return String::new(),
             // These name a part of `kr`, or a command that reads no configuration.
             ["kr", "dev" | "migrate"]
-            | ["kr", "dev", "fault" | "node" | "snapshot"]
+            | ["kr", "dev", "fault" | "fixture" | "node" | "snapshot"]
             | ["kr", "completion" | "journal" | "man", ..] => return String::new(),
             _ if has(&SELECTION) => "",
             ["kr", "dev", "import" | "list" | "run", ..]
+            | ["kr", "dev", "fixture", "start", ..]
             | ["kr", "dev", "snapshot", "delete" | "list", ..] => "",
             ["kr", "dev", ..] if has(&["--name"]) => "",
             ["kr", "dev", ..] => &self.dev,

@@ -12,6 +12,8 @@ mod documents;
 mod fault_rules;
 #[path = "dev/faults.rs"]
 mod faults;
+#[path = "dev/fixture.rs"]
+mod fixture;
 #[path = "dev/hints.rs"]
 mod hints;
 #[path = "dev/interchange.rs"]

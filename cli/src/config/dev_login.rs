@@ -18,7 +18,7 @@ pub(crate) const NAME_VARIABLE: &str = "KR_DEV_NAME";
 pub(crate) const DEFAULT_NAME: &str = "dev";
 
 /// Variable with the path of the file.
-pub(super) const VARIABLE: &str = "KR_JAVA_CONFIG";
+pub(crate) const VARIABLE: &str = "KR_JAVA_CONFIG";
 
 /// Returns the other properties in the file if it names all these brokers. A file that cannot be read is ignored, because
 /// the variable outlives its cluster.

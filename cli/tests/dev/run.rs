@@ -59,13 +59,13 @@ fn with_default_signals(command: &Command) -> Command {
 }
 
 /// Returns the names of the existing clusters.
-fn clusters(user: &User) -> Vec<String> {
+pub(super) fn clusters(user: &User) -> Vec<String> {
     let entries = std::fs::read_dir(user.home.path().join(".local/share/kr/clusters"));
     let names = entries.into_iter().flatten().map(|entry| entry.expect("a name").file_name());
     names.map(|name| name.to_string_lossy().into_owned()).collect()
 }
 
-fn is_alive(pid: &str) -> bool {
+pub(super) fn is_alive(pid: &str) -> bool {
     // A zombie process does not count as alive.
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     !status.is_empty() && !status.contains("State:\tZ")
@@ -130,6 +130,43 @@ fn run_ends_with_its_command_but_keeps_background_processes() {
     assert!(clusters(&user).is_empty());
     assert!(is_alive(&background));
     signal("-KILL", background.parse().expect("the value is a process id"));
+}
+
+#[test]
+fn workers_of_a_killed_command_are_ended() {
+    let user = User::new();
+    // The second command stands for a wrapper, which passes on the exit code of a killed runner.
+    for end in ["kill -KILL $$", "exit 137"] {
+        let mut run =
+            Run::start(&user, &format!("echo ready; sleep 600 >/dev/null 2>&1 & echo $!; read line; {end}"));
+        let worker = run.line();
+        let is_started =
+            || std::fs::read(format!("/proc/{worker}/cmdline")).is_ok_and(|line| line.starts_with(b"sleep"));
+        assert!(within(TIMEOUT, is_started));
+        drop(run.child.stdin.take());
+        assert_eq!(run.end().0, Some(137));
+        assert!(within(TIMEOUT, || !is_alive(&worker)));
+    }
+}
+
+#[test]
+fn killed_command_does_not_end_other_runs_of_its_snapshot() {
+    let user = User::new();
+    user.done(&["dev", "run", "-n", "1", "--", env!("CARGO_BIN_EXE_kr"), "dev", "snapshot", "save", "seed"]);
+    let inner =
+        format!("{} dev run --snapshot seed -- sh -c 'kill -KILL $$'; echo $?", env!("CARGO_BIN_EXE_kr"));
+    assert_eq!(user.done(&["dev", "run", "--snapshot", "seed", "--", "sh", "-c", &inner]), "137\n");
+}
+
+#[test]
+fn ephemeral_cluster_is_removed_if_its_output_is_closed() {
+    let user = User::new();
+    let (reader, writer) = std::io::pipe().expect("a pipe");
+    drop(reader);
+    let mut up = user.command(&["dev", "up", "-n", "1", "--port", "0", "--ephemeral"]);
+    assert!(up.stdout(writer).status().expect("kr runs").success());
+    assert!(clusters(&user).is_empty());
+    assert_eq!(user.done(&["context", "list", "-o", "name"]), "");
 }
 
 #[test]

@@ -12,8 +12,9 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cluster_dir::ClusterDir;
+use crate::state_file::State;
 
-/// Environment variable with the cluster's id. `kr dev run` sets it for its command, so that all descendants of the
+/// Environment variable with the [`run_id`]. `kr dev run` sets it for its command, so that all descendants of the
 /// command can be found.
 pub const RUN_VARIABLE: &str = "KR_DEV_RUN";
 /// Prefix for the names of the clusters that `kr dev run` creates.
@@ -22,6 +23,11 @@ pub const RUN_PREFIX: &str = "run-";
 /// Time between SIGTERM and SIGKILL.
 const TERM_GRACE_PERIOD: Duration = Duration::from_secs(2);
 const TERM_POLL: Duration = Duration::from_millis(10);
+
+/// Returns the value of [`RUN_VARIABLE`] for a cluster. The cluster id alone is not unique: copies of a snapshot share it.
+pub fn run_id(state: &State) -> String {
+    format!("{}:{}", state.name, state.cluster_id)
+}
 
 /// Deletes the directories of ephemeral clusters whose process was killed, and ends the processes that `kr dev run` had
 /// started for them. Returns the names of the clusters. Directories that cannot be deleted are left for the next call.
@@ -39,9 +45,9 @@ pub async fn remove_leftovers(root: &Path, own_run: Option<&str>) -> Vec<String>
             continue;
         }
         if let Ok(Some(state)) = cluster_dir.state()
-            && own_run != Some(state.cluster_id.as_str())
+            && own_run != Some(run_id(&state).as_str())
         {
-            end_processes(&state.cluster_id).await;
+            end_processes(&state).await;
         }
         if cluster_dir.remove().is_ok() {
             removed.push(cluster_dir.name());
@@ -63,8 +69,9 @@ fn is_leftover(cluster_dir: &ClusterDir) -> bool {
     }
 }
 
-/// Ends the processes of a run with SIGTERM, and after [`TERM_GRACE_PERIOD`] with SIGKILL.
-async fn end_processes(run: &str) {
+/// Ends the processes that have the [`run_id`] of a cluster with SIGTERM, and two seconds later with SIGKILL.
+pub async fn end_processes(state: &State) {
+    let run = &run_id(state);
     let began = Instant::now();
     for pid in processes(run) {
         // The process may have ended in the meantime.
@@ -119,7 +126,6 @@ mod tests {
     use kr_node::Profile;
 
     use super::*;
-    use crate::state_file::State;
 
     fn cluster_dir(root: &Path, name: &str, ephemeral: bool) -> ClusterDir {
         let cluster_dir = ClusterDir::of(root, name);

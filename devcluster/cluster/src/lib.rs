@@ -48,7 +48,7 @@ pub use crate::error::UpError;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
 pub use crate::handover::{copy_security, hand_over};
-pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};
+pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, remove_leftovers, run_id};
 pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
@@ -58,7 +58,7 @@ pub use crate::os::ports::PortError;
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{is_deployment_property, too_few_brokers, without_effect};
-pub use crate::plan::running::OptionRefused;
+pub use crate::plan::running::{OptionRefused, check as check_running};
 pub use crate::registry::registry_variables;
 pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};
 pub use crate::secure::{

@@ -270,6 +270,7 @@ pub(crate) async fn start(
         node_secret,
         registry,
         fault_rules,
+        unused_rules: Default::default(),
         traffic,
         lock,
         ended,

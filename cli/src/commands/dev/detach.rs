@@ -18,7 +18,7 @@ use tokio::process::{Child, Command};
 
 use super::clusters::take_signals;
 use super::foreground::StatusLine;
-use super::launch::{Launch, serve, start};
+use super::launch::{Launch, abandon, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
@@ -129,9 +129,12 @@ pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
         Err(error) => (failed(&error), None),
     };
     let line = json::line(&word).map_err(CliError::json)?;
-    context.io.print(line)?;
-    context.io.flush()?;
-    let Some(cluster) = cluster else { return Ok(Exit::DONE) };
+    let sent = context.io.print(line).and_then(|()| context.io.flush()).map(|()| Exit::DONE);
+    let Some(cluster) = cluster else { return sent };
+    if sent.is_err() {
+        abandon(&cluster, &launch, context).await?;
+        return sent;
+    }
     release_stdout()
         .map_err(|error| CliError::internal("cannot detach from the terminal").caused_by(error))?;
     serve(&cluster, &launch, &mut signals, StatusLine::Hidden, context).await

@@ -29,6 +29,36 @@ struct Variables {
     name: String,
     running: bool,
     variables: BTreeMap<&'static str, String>,
+    client_properties: ClientProperties,
+}
+
+/// Properties with which each family of clients connects and logs in.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct ClientProperties {
+    /// For Java clients, with the properties of Confluent's serializers.
+    java: BTreeMap<&'static str, String>,
+    /// For librdkafka and the clients that are built on it.
+    librdkafka: BTreeMap<&'static str, String>,
+    /// For Confluent's registry client for Python; null without a schema registry.
+    schema_registry: Option<BTreeMap<&'static str, String>>,
+}
+
+impl ClientProperties {
+    /// Returns the properties of this user, or of the administrator.
+    pub(super) fn of(cluster_dir: &ClusterDir, state: &State, user: Option<&str>) -> Result<Self, CliError> {
+        let mut java = BTreeMap::from([("bootstrap.servers", state.bootstrap())]);
+        let mut librdkafka = java.clone();
+        java.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
+        let mut schema_registry = state.registry_url().map(|url| BTreeMap::from([("url", url)]));
+        if let Some(login) = Login::read(cluster_dir, state, user.unwrap_or(ADMIN)).map_err(up_error)? {
+            java.extend([login.java(), login.java_registry()].concat());
+            librdkafka.extend(login.librdkafka());
+            if let Some(properties) = &mut schema_registry {
+                properties.extend(login.registry_client());
+            }
+        }
+        Ok(Self { java, librdkafka, schema_registry })
+    }
 }
 
 impl Item for Variables {
@@ -91,6 +121,7 @@ pub fn run(args: &EnvArgs, context: &mut Context) -> Result<Exit, CliError> {
         context.note(&format!("cluster \"{}\" is not running; start it with `kr dev up`", state.name));
     }
     let variables = variables(&cluster_dir, &state, args.user.as_deref(), context)?;
-    let variables = Variables { name: state.name, running, variables };
+    let client_properties = ClientProperties::of(&cluster_dir, &state, args.user.as_deref())?;
+    let variables = Variables { name: state.name, running, variables, client_properties };
     context.show(&Report::of(vec![variables]))
 }

@@ -3,17 +3,20 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{Cluster, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up};
+use kr_devcluster::{Cluster, ClusterDir, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up};
 use kr_interchange::{InterchangeError, Snapshots};
 use serde::Deserialize;
 
 use super::clusters::remote_error;
 use super::foreground::{StatusLine, wait_until_stopped};
 use super::ready::ReadyCluster;
+use super::shape_args::ShapeArgs;
 use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
-use crate::dev_clusters::{cluster_directory, root, up_error};
+use crate::dev_clusters::{
+    NAME_SUFFIX, cluster_directory, remove_leftovers, root, start_temporary, temporary_name, up_error,
+};
 use crate::signals::Signals;
 
 /// Maximum time for the replicas of a cluster from a snapshot to get in sync before it counts as ready.
@@ -48,12 +51,22 @@ pub(super) async fn start(
     }
 }
 
+/// Starts a cluster on free ports and under an unused name, which is deleted when it ends. It is new or a copy of a
+/// snapshot.
+pub(super) async fn start_for_tests(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
+    let mut name = temporary_name();
+    let Some(snapshot) = &shape.snapshot else { return start_temporary(shape.spec(&name), context).await };
+    remove_leftovers(context).await?;
+    let root = root(context)?;
+    while ClusterDir::of(&root, &name).dir().exists() {
+        name.push_str(NAME_SUFFIX);
+    }
+    start_from_snapshot(snapshot, &Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) }, context)
+        .await
+}
+
 /// Starts a cluster on a copy of a snapshot.
-pub(super) async fn start_from_snapshot(
-    name: &str,
-    spec: &Spec,
-    context: &mut Context,
-) -> Result<Cluster, CliError> {
+async fn start_from_snapshot(name: &str, spec: &Spec, context: &mut Context) -> Result<Cluster, CliError> {
     let root = root(context)?;
     let snapshot = Snapshots::of(&root).open(name).map_err(interchange_error)?;
     let adoption = snapshot.begin_restore(&root, spec).await.map_err(|error| match error {
@@ -81,10 +94,21 @@ pub(super) async fn serve(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let exit = wait_until_stopped(cluster, signals, line, context).await;
+    forget_if_ephemeral(launch, context)?;
+    Ok(exit)
+}
+
+/// Stops a cluster that could not be announced, for example because the reader of the output has ended.
+pub(super) async fn abandon(cluster: &Cluster, launch: &Launch, context: &Context) -> Result<(), CliError> {
+    cluster.down().await;
+    forget_if_ephemeral(launch, context)
+}
+
+fn forget_if_ephemeral(launch: &Launch, context: &Context) -> Result<(), CliError> {
     if launch.spec.ephemeral {
         forget_dev_context(&context.environment, context.global.config.as_deref(), &launch.spec.name)?;
     }
-    Ok(exit)
+    Ok(())
 }
 
 /// Waits until a new cluster and its topics are ready, or until the interruption.

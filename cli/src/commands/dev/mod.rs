@@ -14,6 +14,7 @@ mod detach;
 mod down;
 mod env;
 mod export;
+mod fixture;
 mod foreground;
 mod foreign_settings;
 mod global_options;
@@ -70,6 +71,9 @@ Examples:
     /// Run a command with a temporary cluster
     #[command(after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --chaos -- ./run-tests")]
     Run(run::RunArgs),
+    /// Give a test fixture a cluster that ends with the process of the tests
+    #[command(subcommand)]
+    Fixture(fixture::FixtureCommand),
     /// Show the state of a cluster and its nodes
     #[command(after_help = "Examples:\n  kr dev status\n  kr dev status --watch")]
     Status(status::StatusArgs),
@@ -174,6 +178,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Status(args) => status::run(args, context).await,
         DevCommand::Env(args) => env::run(&args, context),
         DevCommand::Run(args) => run::run(args, context).await,
+        DevCommand::Fixture(command) => Box::pin(fixture::run(command, context)).await,
         DevCommand::Logs(args) => logs::run(args, context).await,
         DevCommand::Trace(args) => trace::run(args, context).await,
         DevCommand::Clients(args) => clients::run(args, context).await,

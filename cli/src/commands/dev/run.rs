@@ -5,11 +5,12 @@
 
 use std::ffi::{OsStr, OsString};
 use std::io;
+use std::ops::RangeInclusive;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use clap::Args;
-use kr_devcluster::{Cluster, ClusterDir, End, RUN_VARIABLE, Spec};
+use kr_devcluster::{Cluster, End, RUN_VARIABLE, end_processes, run_id};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
@@ -18,13 +19,12 @@ use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::ready_timeout;
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
-use super::launch::{start_from_snapshot, wait_until_ready};
+use super::launch::{start_for_tests, wait_until_ready};
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
-use crate::dev_clusters::{NAME_SUFFIX, remove_leftovers, root, start_temporary, temporary_name};
 use crate::error::{CliError, Exit, report};
 use crate::signals::{CommandSignals, Received};
 
@@ -32,6 +32,8 @@ use crate::signals::{CommandSignals, Received};
 const NOT_EXECUTABLE: Exit = Exit(126);
 /// Exit code if the command does not exist, as in a shell.
 const NOT_FOUND: Exit = Exit(127);
+/// Exit codes of a command that a signal has ended. Shells and other wrappers pass them on.
+const BY_SIGNAL: RangeInclusive<u8> = 129..=159;
 
 /// Arguments of `kr dev run`.
 #[derive(Debug, Args)]
@@ -62,7 +64,7 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
-    let cluster = start(&args.shape, context).await?;
+    let cluster = start_for_tests(&args.shape, context).await?;
     args.shape.note_settings(&cluster.state(), context);
     warn_of_access(&cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
@@ -85,19 +87,6 @@ fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
         }
         _ => Ok(()),
     }
-}
-
-/// Starts the temporary cluster, which is new or a copy of a snapshot.
-async fn start(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
-    let mut name = temporary_name();
-    let Some(snapshot) = &shape.snapshot else { return start_temporary(shape.spec(&name), context).await };
-    remove_leftovers(context).await?;
-    let root = root(context)?;
-    while ClusterDir::of(&root, &name).dir().exists() {
-        name.push_str(NAME_SUFFIX);
-    }
-    start_from_snapshot(snapshot, &Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) }, context)
-        .await
 }
 
 async fn with_cluster(
@@ -128,13 +117,17 @@ async fn with_cluster(
         .env_clear()
         .envs(context.environment.variables())
         .envs(variables)
-        .env(RUN_VARIABLE, &cluster.state().cluster_id)
+        .env(RUN_VARIABLE, run_id(&cluster.state()))
         .kill_on_drop(true)
         .spawn();
     let exit = match child {
         Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
         Err(error) => return Ok(report_spawn_failure(program, error, context)),
     };
+    // A killed test runner could not end its workers. Otherwise, processes that remain are wanted, such as build daemons.
+    if BY_SIGNAL.contains(&exit.0) {
+        end_processes(&cluster.state()).await;
+    }
     if let Some(chaos) = chaos {
         chaos.finish(exit, context).await;
     }

@@ -10,7 +10,7 @@ use super::cluster_file::FileArgs;
 use super::clusters::{NameArgs, READY_TIMEOUT, existing, ready_timeout, running, take_signals};
 use super::detach;
 use super::foreground::StatusLine;
-use super::launch::{Launch, serve, start};
+use super::launch::{Launch, abandon, serve, start};
 use super::other_target::warn_of_other_target;
 use super::ready::ReadyCluster;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
@@ -118,8 +118,12 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         ready.users = users?;
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
-    let exit = announce(ready, &args, context).await?;
-    let Some(cluster) = cluster else { return Ok(exit) };
+    let announced = announce(ready, &args, context).await;
+    let Some(cluster) = cluster else { return announced };
+    if announced.is_err() {
+        abandon(&cluster, &launch, context).await?;
+        return announced;
+    }
     if context.io.stderr_is_terminal {
         context.note("press Ctrl-C to stop it; use it from another terminal");
     }

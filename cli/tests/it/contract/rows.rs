@@ -59,6 +59,8 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev fault remove", "cli/tests/dev.rs"),
     ("dev fault wait", "cli/tests/dev.rs"),
     ("dev fill-disk", "cli/tests/dev.rs"),
+    ("dev fixture reset", "cli/tests/dev/fixture.rs"),
+    ("dev fixture start", "cli/tests/dev/fixture.rs"),
     ("dev heal", "cli/tests/dev.rs"),
     ("dev import", "cli/tests/dev.rs"),
     ("dev kill", "cli/tests/dev.rs"),

@@ -77,6 +77,8 @@ pub enum Request {
     AddRule(Box<FaultRule>),
     /// Return all fault rules.
     Rules,
+    /// Return the fault rules without a hit, including removed ones.
+    UnusedRules,
     /// Remove these fault rules.
     RemoveRules(Vec<u64>),
     /// Remove all fault rules.
@@ -399,6 +401,7 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
         },
         Request::AddRule(rule) => rules_reply(cluster.add_rule(*rule).await.map(|added| vec![added])),
         Request::Rules => Reply::Rules(cluster.rules().await),
+        Request::UnusedRules => Reply::Rules(cluster.unused_rules().await),
         Request::RemoveRules(ids) => rules_reply(cluster.remove_rules(&ids).await),
         Request::RemoveAllRules => Reply::Rules(cluster.remove_all_rules().await),
         Request::Clients { since_ms, reset } => {

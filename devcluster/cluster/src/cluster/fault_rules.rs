@@ -1,5 +1,6 @@
 //! Fault rules of a running cluster, for this process and for others. `kr_node` defines the rules and applies them.
 
+use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
 use kr_node::{Api, Event, FaultRule, Level, Listener, RuleError, RuleState, RuleStatus, served};
@@ -11,6 +12,9 @@ use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_respo
 
 /// Pause between two checks while waiting for hits.
 const HITS_POLL: Duration = Duration::from_millis(10);
+
+/// Maximum number of removed rules that [`Cluster::unused_rules`] remembers.
+const MAX_UNUSED_RULES: usize = 500;
 
 fn now() -> Mono {
     Clock::of_process().now().mono
@@ -30,6 +34,13 @@ impl Cluster {
     /// Returns the rules with their hits, oldest first. Rules that no longer fire stay until they are removed.
     pub async fn rules(&self) -> Vec<RuleStatus> {
         self.inner.fault_rules.list(now())
+    }
+
+    /// Returns the rules that have never fired, including those that were removed.
+    pub async fn unused_rules(&self) -> Vec<RuleStatus> {
+        let present = self.rules().await.into_iter().filter(|status| status.hits == 0);
+        let removed = self.inner.unused_rules.lock().unwrap_or_else(PoisonError::into_inner);
+        removed.iter().cloned().chain(present).collect()
     }
 
     /// Removes and returns rules. The responses that they delay are sent, and the connections that they have silenced
@@ -52,8 +63,16 @@ impl Cluster {
         for RuleStatus { id, hits, .. } in &removed {
             self.log(Level::Info, &format!("fault rule {id} removed; hits: {hits}"));
         }
+        self.remember_unused(&removed);
         self.send_to_nodes(|| Event::FaultRulesRemoved).await;
         removed
+    }
+
+    fn remember_unused(&self, removed: &[RuleStatus]) {
+        let mut unused = self.inner.unused_rules.lock().unwrap_or_else(PoisonError::into_inner);
+        unused.extend(removed.iter().filter(|status| status.hits == 0).cloned());
+        let surplus = unused.len().saturating_sub(MAX_UNUSED_RULES);
+        unused.drain(..surplus);
     }
 }
 
@@ -77,6 +96,11 @@ impl Remote {
     /// Calls [`Cluster::rules`].
     pub async fn rules(&self) -> Result<Vec<RuleStatus>, RemoteError> {
         self.call_for_rules(Request::Rules).await
+    }
+
+    /// Calls [`Cluster::unused_rules`].
+    pub async fn unused_rules(&self) -> Result<Vec<RuleStatus>, RemoteError> {
+        self.call_for_rules(Request::UnusedRules).await
     }
 
     /// Calls [`Cluster::remove_rules`].

@@ -11,13 +11,13 @@ mod reshape;
 mod resolve;
 mod traffic_requests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use kr_node::{Event, FaultRules, Level, NodeSecret};
+use kr_node::{Event, FaultRules, Level, NodeSecret, RuleStatus};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
@@ -76,6 +76,8 @@ pub(crate) struct Inner {
     pub(crate) node_secret: Option<NodeSecret>,
     pub(crate) registry: Option<kr_registry_server::Registry>,
     pub(crate) fault_rules: FaultRules,
+    /// The latest rules that were removed without a hit.
+    pub(crate) unused_rules: Mutex<VecDeque<RuleStatus>>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     /// Defaults for replication in this run.

@@ -28,7 +28,7 @@ pub struct OptionRefused {
 }
 
 /// Rejects the first option that does not match the running cluster.
-pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
+pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
     let refuse = |option: String, has: String| Err(OptionRefused { name: state.name.clone(), option, has });
     if spec.fresh {
         return refuse("--fresh".to_owned(), String::new());

@@ -160,7 +160,8 @@ impl Login {
         files::write_private(&self.directory().join(KCAT_FILE), &librdkafka)
     }
 
-    fn java(&self) -> Settings {
+    /// Returns the properties of Java clients, without the addresses of the brokers.
+    pub fn java(&self) -> Settings {
         let mut properties = self.protocol();
         properties.push(("ssl.truststore.type", "PEM".to_owned()));
         properties.push(("ssl.truststore.location", text(&self.dir.authority())));
@@ -184,7 +185,7 @@ impl Login {
     }
 
     /// Returns the properties of Confluent's serializers.
-    fn java_registry(&self) -> Settings {
+    pub fn java_registry(&self) -> Settings {
         let Some(url) = &self.registry_url else { return Vec::new() };
         let mut properties = vec![
             ("schema.registry.url", url.clone()),
@@ -201,6 +202,13 @@ impl Login {
         properties
     }
 
+    /// Returns the properties of Confluent's registry client for Python, without the URL.
+    pub fn registry_client(&self) -> Settings {
+        let mut properties = self.pem_files();
+        properties.extend(self.registry_user().map(|user| ("basic.auth.user.info", user)));
+        properties
+    }
+
     /// Returns `NAME:PASSWORD` if the cluster has a schema registry that asks for it.
     fn registry_user(&self) -> Option<String> {
         self.registry_url
@@ -209,14 +217,17 @@ impl Login {
             .map(|_| format!("{}:{}", self.name, self.secret()))
     }
 
-    fn librdkafka(&self) -> Settings {
-        let mut properties = self.protocol();
-        properties.push(("ssl.ca.location", text(&self.dir.authority())));
+    /// Returns the properties of librdkafka, without the addresses of the brokers.
+    pub fn librdkafka(&self) -> Settings {
+        [self.protocol(), self.pem_files(), self.credentials(self.secret())].concat()
+    }
+
+    fn pem_files(&self) -> Settings {
+        let mut properties = vec![("ssl.ca.location", text(&self.dir.authority()))];
         if self.has_certificate() {
             properties.push(("ssl.certificate.location", self.file(CERTIFICATE)));
             properties.push(("ssl.key.location", self.file(KEY)));
         }
-        properties.extend(self.credentials(self.secret()));
         properties
     }
 

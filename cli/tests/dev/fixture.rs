@@ -1,0 +1,179 @@
+//! Tests of `kr dev fixture`: the life of a cluster that a test owns, and the reset after a test.
+
+use std::io::{BufRead, BufReader};
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, Output, Stdio};
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::run::{clusters, is_alive};
+use super::{User, signal, text, within, words};
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+const KR: &str = env!("CARGO_BIN_EXE_kr");
+
+/// Process that has printed the line of a fixture.
+struct Fixture {
+    child: Child,
+    line: Value,
+}
+
+impl Fixture {
+    fn start(user: &User, line: &str) -> Self {
+        Self::of(&mut user.command(&words(line)))
+    }
+
+    fn of(command: &mut Command) -> Self {
+        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
+        let mut line = String::new();
+        let stdout = child.stdout.take().expect("the stream is piped");
+        BufReader::new(stdout).read_line(&mut line).expect("the output can be read");
+        Self { child, line: serde_json::from_str(&line).expect("the line is JSON") }
+    }
+
+    fn command(&self, user: &User, line: &str) -> Command {
+        let mut command = user.command(&words(line));
+        for (name, value) in self.line["kr_variables"].as_object().expect("variables") {
+            command.env(name, value.as_str().expect("text"));
+        }
+        command
+    }
+
+    fn kr(&self, user: &User, line: &str) -> Output {
+        self.command(user, line).output().expect("kr runs")
+    }
+
+    fn done(&self, user: &User, line: &str) -> String {
+        let output = self.kr(user, line);
+        assert!(output.status.success(), "kr {line}: {output:?}");
+        text(&output.stdout)
+    }
+
+    fn end(mut self) {
+        // Waiting closes the input.
+        assert!(self.child.wait().expect("the process ends").success());
+    }
+}
+
+fn files(user: &User) -> String {
+    let found = Command::new("find").arg(user.home.path()).args(["!", "-type", "d"]).output();
+    text(&found.expect("find runs").stdout)
+}
+
+#[test]
+fn end_of_input_leaves_no_file_and_no_command() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start -n 1");
+    assert_eq!(
+        fixture.line["client_properties"]["java"]["bootstrap.servers"],
+        fixture.line["bootstrap_servers"]
+    );
+    fixture.done(&user, "topic create orders");
+    let mut follower = fixture.command(&user, "dev logs --follow").stdout(Stdio::piped()).spawn().unwrap();
+    let mut log = BufReader::new(follower.stdout.take().unwrap());
+    log.read_line(&mut String::new()).unwrap();
+    fixture.end();
+    assert!(!follower.wait().unwrap().success());
+    assert_eq!(files(&user), "");
+}
+
+#[test]
+fn cluster_is_removed_after_its_owner_is_killed() {
+    // In the first case, this test keeps the input open, as a forked child of the owner would.
+    for target in ["", "-"] {
+        let user = User::new();
+        let mut owner = Command::new("sh");
+        owner.args(["-c", &format!("{KR} dev fixture start -n 1; exit 1")]).process_group(0);
+        let mut fixture = Fixture::of(owner.env_clear().env("HOME", user.home.path()));
+        let pid = fixture.line["name"].as_str().unwrap().trim_start_matches("run-").to_owned();
+        let killed =
+            Command::new("kill").args(["-KILL", "--", &format!("{target}{}", fixture.child.id())]).status();
+        assert!(killed.unwrap().success());
+        assert!(within(TIMEOUT, || !is_alive(&pid)));
+        assert_eq!(files(&user), "");
+        fixture.child.wait().unwrap();
+    }
+}
+
+#[test]
+fn closed_input_is_explained() {
+    let user = User::new();
+    let (_, message) = user.fails(&words("dev fixture start --profile real"));
+    assert!(message.contains("hint: keep standard input open"), "{message}");
+    assert_eq!(files(&user), "");
+}
+
+#[test]
+fn secured_cluster_has_properties_for_each_family() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start -n 1 --secure scram --schema-registry");
+    let properties = &fixture.line["client_properties"];
+    let password = properties["librdkafka"]["sasl.password"].as_str().unwrap();
+    assert!(properties["java"]["sasl.jaas.config"].as_str().unwrap().contains(password));
+    assert_eq!(properties["java"]["schema.registry.url"], fixture.line["schema_registry_url"]);
+    assert_eq!(properties["schema_registry"]["basic.auth.user.info"], format!("admin:{password}"));
+    let alice = super::first_item(&fixture.done(&user, "dev env --user alice -o json"));
+    assert_eq!(alice["client_properties"]["librdkafka"]["sasl.username"], "alice");
+    signal("-TERM", fixture.child.id().into());
+    fixture.end();
+    assert_eq!(files(&user), "");
+}
+
+#[test]
+fn cluster_of_a_run_is_used_only_if_it_fits() {
+    let user = User::new();
+    for (options, count) in [("--topic orders -n 1", 1), ("--topic orders -n 2", 2)] {
+        let line = format!("dev run -n 1 --secure scram --user alice -- {KR} dev fixture start {options}");
+        let fixture = Fixture::start(&user, &line);
+        assert_eq!(clusters(&user).len(), count);
+        assert_eq!(fixture.line["client_properties"]["librdkafka"]["sasl.username"] == "alice", count == 1);
+        assert_eq!(fixture.done(&user, "topic list -o name"), "orders\n");
+        fixture.end();
+    }
+}
+
+#[test]
+fn reset_fails_only_for_own_rules_that_never_fired() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start -n 1");
+    let add = |options: &str| fixture.done(&user, &format!("dev fault add {options} --delay 1ms -o name"));
+    let ids =
+        [add("--api Metadata --from kr"), add("--api Produce"), add("--api Fetch"), add("--api Heartbeat")];
+    assert_eq!(ids.concat(), "1\n2\n3\n4\n");
+    fixture.done(&user, "topic list");
+    fixture.done(&user, "dev fixture reset --rule 1");
+    fixture.done(&user, "dev fault remove 3");
+    let failed = fixture.kr(&user, "dev fixture reset --rule 2 --rule 3");
+    assert_eq!(failed.status.code(), Some(3));
+    let message = text(&failed.stderr);
+    assert!(message.contains("rule 2 never fired") && message.contains("rule 3 never fired"), "{message}");
+    assert_eq!(fixture.done(&user, "dev fault list -o name"), "4\n");
+    fixture.end();
+}
+
+#[test]
+fn reset_heals_nodes_and_deletes_topics() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start --topic mine --topic other");
+    for fault in ["kill 2", "stop 1", "pause 3 --for 1h", "partition 1"] {
+        fixture.done(&user, &format!("dev {fault}"));
+        fixture.done(&user, "dev fixture reset --heal");
+        let status = super::first_item(&fixture.done(&user, "dev status -o json"));
+        assert_eq!(status["faults"], serde_json::json!([]), "{fault}");
+        assert!(status["nodes"].as_array().unwrap().iter().all(|node| node["state"] == "running"), "{fault}");
+    }
+    let reset = fixture.kr(&user, "dev fixture reset --topic mine --topic absent");
+    assert_eq!((reset.status.code(), text(&reset.stderr)), (Some(0), String::new()));
+    assert!(within(TIMEOUT, || fixture.done(&user, "topic list -o name") == "other\n"));
+    fixture.end();
+}
+
+#[test]
+fn reset_keeps_the_topics_of_a_permanent_cluster() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0 --topic orders"));
+    let (_, message) = user.fails(&words("dev fixture reset --topic orders"));
+    assert!(message.contains("cluster \"dev\" is not temporary"), "{message}");
+    assert_eq!(user.done(&words("topic list -o name")), "orders\n");
+}
