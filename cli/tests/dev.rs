@@ -48,6 +48,8 @@ mod secure;
 mod selection;
 #[path = "dev/snapshots.rs"]
 mod snapshots;
+#[path = "dev/stalls.rs"]
+mod stalls;
 #[path = "dev/trace.rs"]
 mod trace;
 #[path = "dev/waiting.rs"]

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
-use kr_node::{Listeners, Seed};
-use kr_server::FlushPool;
+use kr_node::{Listeners, Profile, Seed};
+use kr_server::{DeferredSyncs, FlushPool, Syncs};
 use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
 
@@ -241,6 +241,7 @@ pub(crate) async fn start(
         state: state.clone(),
         disk,
         flush: FlushPool::default(),
+        syncs: syncs(&state),
         shares,
         seed,
         node_secret: random_secret(),
@@ -281,9 +282,19 @@ pub(crate) async fn start(
     Ok(Cluster::new(inner))
 }
 
+/// Returns the policy for syncs. Only the profile `real` makes the quorum wait for the drive.
+fn syncs(state: &State) -> Syncs {
+    match state.profile {
+        Profile::Real => Syncs::Immediate,
+        Profile::Fast if state.ephemeral => Syncs::Skipped,
+        Profile::Fast => Syncs::Deferred(DeferredSyncs::default()),
+    }
+}
+
 /// Starts the tasks that end with the cluster.
 fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
     tokio::spawn(control::serve(socket, Arc::downgrade(inner)));
+    tokio::spawn(cluster::stalls::watch(&inner.state.borrow(), Arc::downgrade(inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(inner)));
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     tokio::spawn(crate::os::heap::trim_when_idle(Arc::downgrade(inner)));

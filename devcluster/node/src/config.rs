@@ -6,9 +6,10 @@ mod groups;
 pub(crate) mod listeners;
 pub(crate) mod login;
 pub(crate) mod node_secret;
+pub(crate) mod patience;
 pub(crate) mod window;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,7 +65,7 @@ impl Roles {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Profile {
     /// Reacts within tens of milliseconds. A closed connection is treated as a hint that the node at the other end has
-    /// failed.
+    /// failed. The node is patient with [`NodeConfig::working_nodes`].
     #[default]
     Fast,
     /// Kafka's defaults. Only timeouts detect a failed node.
@@ -148,6 +149,9 @@ pub struct NodeConfig {
     pub check_stores: Option<StoreCheck>,
     /// Fault rules, shared by all nodes of the cluster.
     pub fault_rules: FaultRules,
+    /// Nodes that run and that this node can reach, as far as the cluster knows. With the profile `fast`, their silence
+    /// does not count as a failure. [`crate::Event::WorkingNodes`] replaces them.
+    pub working_nodes: BTreeSet<NodeId>,
     /// Planted bugs, only for the simulator.
     #[cfg(feature = "mutants")]
     pub mutants: crate::Mutants,
@@ -178,6 +182,7 @@ impl NodeConfig {
             node_secret: None,
             check_stores: None,
             fault_rules: FaultRules::default(),
+            working_nodes: BTreeSet::new(),
             #[cfg(feature = "mutants")]
             mutants: crate::Mutants::default(),
         }

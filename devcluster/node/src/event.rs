@@ -1,9 +1,11 @@
 //! Events that the driver passes to a node.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
 use kr_log::{Cleaning, CleaningStep, LogError};
+use kr_wire::ids::NodeId;
 
 /// Id of an inbound connection, assigned by the driver. Ids are unique within one run of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -125,6 +127,8 @@ pub enum Event {
     },
     /// Rules were removed from [`NodeConfig::fault_rules`](crate::NodeConfig::fault_rules).
     FaultRulesRemoved,
+    /// A fault has begun or ended: replace [`NodeConfig::working_nodes`](crate::NodeConfig::working_nodes).
+    WorkingNodes(BTreeSet<NodeId>),
     /// The time [`Node::next_deadline`](crate::Node::next_deadline) has been reached.
     Tick,
     /// Write the checkpoints of all partitions now, because the files are about to be copied.

@@ -42,6 +42,7 @@ pub use api::table::served;
 pub use config::listeners::{ListenerConfig, Listeners, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
 pub use config::node_secret::{NODE_LOGIN_PREFIX, NodeSecret};
+pub use config::patience::FAILURE_TIMEOUTS;
 pub use config::window::Window;
 pub use config::{
     BadProperty, NodeConfig, Profile, QuorumMode, Roles, Settings, SettingsError, StoreCheck, Voter,

@@ -4,12 +4,14 @@
 //! ([`Node::settle`]). Each part has a state, such as [`Broker`], and a driver, such as [`BrokerDriver`], which borrows
 //! the state together with what the part uses. Drivers never call the node.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_collections::CollectMap as _;
 use kr_coordinator::ForcedRebalance;
 use kr_log::LogError;
 use kr_metadata::image::ResourceType;
+use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
 
 use crate::api::gate::Gate;
@@ -128,6 +130,7 @@ impl Node {
                 self.with_broker(|broker| broker.replica_driver().cleaned(token, result));
             }
             Event::FaultRulesRemoved => self.env.held.release(&self.env.config.fault_rules, now.mono),
+            Event::WorkingNodes(nodes) => self.set_working_nodes(nodes),
             Event::Checkpoint => {
                 self.with_broker(|broker| broker.checkpoint());
             }
@@ -415,6 +418,13 @@ impl Node {
         self.with_broker(|broker| broker.controller_moved());
         self.registration.controller_moved();
         self.forward_driver().send_idle();
+    }
+
+    fn set_working_nodes(&mut self, nodes: BTreeSet<NodeId>) {
+        self.env.config.working_nodes = nodes;
+        self.env.links.patience = self.env.config.link_patience();
+        self.with_controller(|controller| controller.update_patience());
+        self.raft_event(kr_raft::Event::Patience(self.env.config.quorum_patience()));
     }
 
     fn link_down(&mut self, link: LinkId, reason: LinkDownReason) {

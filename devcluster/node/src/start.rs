@@ -315,6 +315,7 @@ fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId)
     if config.quorum != QuorumMode::Static {
         raft.voters = VoterSet::default();
     }
+    raft.patience = config.quorum_patience();
     raft.can_become_voter = config.roles.is_controller();
     #[cfg(feature = "mutants")]
     {
@@ -329,6 +330,7 @@ fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConf
         cluster_id: config.cluster_id.clone(),
         session_timeout: settings.session_timeout,
         lost_grace: settings.hints.then_some(LOST_GRACE),
+        patience: config.session_patience(),
         max_idle: settings.metadata_max_idle,
         quorum: config.voters.iter().map(|v| v.id).collect::<Vec<NodeId>>(),
         static_config: config.effective_properties(),
@@ -338,7 +340,7 @@ fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConf
 }
 
 /// Time that a broker has to send a new heartbeat after its connection closed (profile `fast`).
-const LOST_GRACE: std::time::Duration = std::time::Duration::from_millis(20);
+const LOST_GRACE: std::time::Duration = std::time::Duration::from_millis(5);
 
 /// Reads the first records for an empty metadata log. Kafka 4.4 stores them as the snapshot at offset 0, and earlier
 /// releases in `bootstrap.checkpoint`. Both files are optional (Kafka: `BootstrapMetadata.fromDirectory`).

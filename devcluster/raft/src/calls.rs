@@ -8,6 +8,7 @@ use std::time::Duration;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 
+use crate::config::Patience;
 use crate::event::CallId;
 use crate::log_view::SnapshotId;
 
@@ -67,6 +68,11 @@ impl Calls {
         matches!(self.links.get(&peer), Some(Link::Pausing { .. }))
     }
 
+    /// Returns true if the last request to the peer that has ended has failed.
+    pub(crate) fn has_failed(&self, peer: NodeId) -> bool {
+        self.failures.contains_key(&peer)
+    }
+
     /// Returns true if a fetch is pending to any peer except `except`.
     pub(crate) fn is_fetching_elsewhere(&self, except: Option<NodeId>) -> bool {
         self.links.iter().any(|(peer, link)| {
@@ -118,10 +124,12 @@ impl Calls {
     }
 
     /// Ends the backoffs that are over, and removes and returns one request that timed out.
-    pub(crate) fn expire(&mut self, now: Mono) -> Option<(NodeId, PendingRequest)> {
+    pub(crate) fn expire(&mut self, now: Mono, patience: &Patience) -> Option<(NodeId, PendingRequest)> {
         self.links.retain(|_, link| !matches!(link, Link::Pausing { until } if *until <= now));
         let (peer, pending) = self.links.iter().find_map(|(peer, link)| match link {
-            Link::Busy { pending, deadline, .. } if *deadline <= now => Some((*peer, *pending)),
+            Link::Busy { pending, deadline, .. } if *deadline + patience.with_request(*peer) <= now => {
+                Some((*peer, *pending))
+            }
             _ => None,
         })?;
         self.links.remove(&peer);
@@ -129,11 +137,11 @@ impl Calls {
     }
 
     /// Returns the time of the next call to [`Calls::expire`].
-    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+    pub(crate) fn next_deadline(&self, patience: &Patience) -> Option<Mono> {
         self.links
-            .values()
-            .map(|link| match link {
-                Link::Busy { deadline, .. } => *deadline,
+            .iter()
+            .map(|(peer, link)| match link {
+                Link::Busy { deadline, .. } => *deadline + patience.with_request(*peer),
                 Link::Pausing { until } => *until,
             })
             .min()
@@ -159,8 +167,11 @@ mod tests {
     fn request_times_out_at_its_deadline() {
         let mut calls = Calls::default();
         calls.start(PEER, PendingRequest::BeginQuorumEpoch, Mono(10));
-        assert_eq!(calls.expire(Mono(9)), None);
-        assert_eq!(calls.expire(Mono(10)), Some((PEER, PendingRequest::BeginQuorumEpoch)));
+        assert_eq!(calls.expire(Mono(9), &Patience::default()), None);
+        assert_eq!(
+            calls.expire(Mono(10), &Patience::default()),
+            Some((PEER, PendingRequest::BeginQuorumEpoch))
+        );
     }
 
     #[test]
@@ -168,7 +179,7 @@ mod tests {
         let mut calls = Calls::default();
         let pause = |calls: &mut Calls| {
             calls.pause(PEER, Duration::from_micros(10), Duration::from_micros(30), Mono(0));
-            calls.next_deadline()
+            calls.next_deadline(&Patience::default())
         };
         assert_eq!(pause(&mut calls), Some(Mono(10)));
         assert_eq!(pause(&mut calls), Some(Mono(20)));

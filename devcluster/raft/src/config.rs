@@ -1,5 +1,6 @@
 //! Settings of a raft replica, and the state that it reads from disk when it starts.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub struct Config {
     pub can_become_voter: bool,
     /// Timeouts and intervals.
     pub timers: Timers,
+    /// Extra time for peers that are known to work.
+    pub patience: Patience,
     /// Planted bugs for tests of the simulator.
     #[cfg(any(test, feature = "mutants"))]
     pub mutants: crate::mutants::Mutants,
@@ -51,6 +54,7 @@ impl Config {
             voters,
             can_become_voter: true,
             timers,
+            patience: Patience::default(),
             #[cfg(any(test, feature = "mutants"))]
             mutants: crate::mutants::Mutants::default(),
         }
@@ -112,6 +116,26 @@ impl Timers {
             shutdown_timeout: Duration::from_secs(1),
             hint_stagger: Some(Duration::from_millis(5)..Duration::from_millis(25)),
         }
+    }
+}
+
+/// Peers that get extra time, and the extra time for each timeout. The default is Kafka's behaviour.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Patience {
+    /// Nodes that run and can be reached.
+    pub peers: BTreeSet<NodeId>,
+    /// Added to [`Timers::election_timeout`].
+    pub election: Duration,
+    /// Added to the timeouts that follow from [`Timers::fetch_timeout`].
+    pub fetch: Duration,
+    /// Added to [`Timers::request_timeout`].
+    pub request: Duration,
+}
+
+impl Patience {
+    /// Returns the extra time for a request to a peer.
+    pub(crate) fn with_request(&self, peer: NodeId) -> Duration {
+        if self.peers.contains(&peer) { self.request } else { Duration::ZERO }
     }
 }
 

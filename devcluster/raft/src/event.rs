@@ -4,6 +4,7 @@
 
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
+use crate::config::Patience;
 use crate::log_view::Snapshot;
 use crate::rpc::{Request, Response};
 use crate::voters::VoterSet;
@@ -79,6 +80,8 @@ pub enum Event {
         /// Node at the other end of the connection.
         node: NodeId,
     },
+    /// Replace [`crate::Config::patience`]. This also applies to the timeouts that are running.
+    Patience(Patience),
     /// Resign as leader of this epoch (Kafka: `RaftClient.resign`).
     Resign {
         /// Epoch to resign from. Ignored if this node is not the leader of exactly this epoch.

@@ -82,8 +82,9 @@ impl Raft {
         let next_begin = now + self.begin_interval();
         let next_check = now + self.check_quorum_timeout();
         let keeps_leading = mutant!(self.config, keeps_leading_alone);
+        let patience = self.patience_with_followers();
         let State::Leader(leader) = &mut self.state else { return false };
-        if leader.check_quorum.deadline.is_some_and(|deadline| deadline <= now) {
+        if leader.check_quorum.deadline.is_some_and(|deadline| deadline + patience <= now) {
             if !keeps_leading {
                 self.become_resigned();
                 return true;

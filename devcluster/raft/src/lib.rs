@@ -46,6 +46,7 @@ mod log_view;
 mod membership;
 mod mutants;
 mod output;
+mod patience;
 mod progress;
 mod raft;
 mod request;
@@ -59,7 +60,7 @@ mod timers;
 mod vote;
 mod voters;
 
-pub use config::{Config, Stored, Timers};
+pub use config::{Config, Patience, Stored, Timers};
 pub use describe::{QuorumView, ReplicaView, Role, Status};
 pub use election::Election;
 pub use event::{CallError, CallId, Event, FlushId, RequestId};

@@ -1,5 +1,7 @@
 //! Startup, lost connections, resignation and shutdown.
 
+use std::time::Duration;
+
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use crate::election::Election;
@@ -58,7 +60,9 @@ impl Raft {
 
     fn first_unattached(&mut self, election: Election) -> Unattached {
         let election_deadline = if self.may_be_elected() {
-            let eager = self.draw_stagger(None).map(|delay| self.now.mono + delay);
+            let delay =
+                if self.is_first_candidate() { Some(Duration::ZERO) } else { self.draw_stagger(None) };
+            let eager = delay.map(|delay| self.now.mono + delay);
             Some(eager.unwrap_or_else(|| self.draw_election_deadline()))
         } else {
             None

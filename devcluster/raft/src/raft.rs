@@ -114,6 +114,7 @@ impl Raft {
                 self.voter_history.move_start(self.log.start);
             }
             Event::PeerLost { node } => self.on_peer_lost(node),
+            Event::Patience(patience) => self.config.patience = patience,
             Event::Resign { epoch } => self.on_resign(epoch),
             Event::Shutdown => self.on_shutdown(),
             Event::Tick => {}
@@ -233,7 +234,7 @@ impl Raft {
 
     /// Handles one expired timer. Returns false if there is none.
     fn expire(&mut self) -> bool {
-        if let Some((peer, pending)) = self.calls.expire(self.now.mono) {
+        if let Some((peer, pending)) = self.calls.expire(self.now.mono, &self.config.patience) {
             self.on_call_failed(peer, pending, CallError::TimedOut);
             return true;
         }

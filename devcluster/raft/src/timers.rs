@@ -66,21 +66,29 @@ impl Raft {
     /// Returns the earliest deadline of the current state, the pending requests and the shutdown.
     pub(crate) fn earliest_deadline(&self) -> Option<Mono> {
         let state = match &self.state {
-            State::Unattached(state) => state.election_deadline.filter(|_| self.stopping.is_none()),
-            State::Prospective(state) => Some(state.election_deadline),
-            State::Candidate(state) => Some(state.election_deadline),
-            State::Follower(state) => Some(state.election_deadline()).filter(|_| self.may_be_elected()),
+            State::Unattached(state) => state
+                .election_deadline
+                .filter(|_| self.stopping.is_none())
+                .map(|at| at + self.patience_with_first_candidate()),
+            State::Prospective(state) => {
+                Some(state.election_deadline + self.patience_with_voters(&state.tally))
+            }
+            State::Candidate(state) => {
+                Some(state.election_deadline + self.patience_with_voters(&state.tally))
+            }
+            State::Follower(state) => Some(state.election_deadline() + self.patience_with_leader(state))
+                .filter(|_| self.may_be_elected()),
             State::Resigned(state) => Some(state.election_deadline),
             State::Leader(leader) => leader
                 .parked
                 .values()
                 .map(|parked| parked.deadline)
-                .chain(leader.check_quorum.deadline)
+                .chain(leader.check_quorum.deadline.map(|at| at + self.patience_with_followers()))
                 .chain(leader.change.as_ref().map(|change| change.deadline))
                 .chain([leader.begin_deadline])
                 .min(),
         };
-        [state, self.calls.next_deadline(), self.stopping].into_iter().flatten().min()
+        [state, self.calls.next_deadline(&self.config.patience), self.stopping].into_iter().flatten().min()
     }
 
     fn draw(&mut self, range: Range<Duration>) -> Duration {

@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use kr_wire::ids::NodeId;
-use kr_wire::time::Mono;
 
 use crate::rpc::ReplicaKey;
 use crate::state::State;
@@ -20,8 +19,8 @@ pub(crate) struct Ballot {
     pub(crate) pre_vote: bool,
     /// True if the candidate's log is at least as up to date as the receiver's.
     pub(crate) is_up_to_date: bool,
-    /// Time of the request.
-    pub(crate) now: Mono,
+    /// True if the receiver is a follower that still hears from its leader.
+    pub(crate) is_leader_alive: bool,
 }
 
 /// Returns true if a replica in this state grants the vote.
@@ -49,7 +48,7 @@ fn may_grant_pre_vote(state: &State, ballot: Ballot) -> bool {
     match state {
         State::Leader(_) => false,
         // A follower that still hears from its leader does not help to replace it.
-        State::Follower(follower) => ballot.is_up_to_date && !follower.is_leader_alive(ballot.now),
+        State::Follower(_) => ballot.is_up_to_date && !ballot.is_leader_alive,
         State::Unattached(_) | State::Prospective(_) | State::Candidate(_) | State::Resigned(_) => {
             ballot.is_up_to_date
         }

@@ -15,6 +15,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use kr_log::{DirEntry, Disk, DiskFile, FreeSpace, RealDisk};
 use rustix::io::Errno;
 
+use crate::syncs::Syncs;
+
 /// Start of the unsynced data in a file that has none.
 const SYNCED: u64 = u64::MAX;
 
@@ -36,6 +38,7 @@ pub struct FaultyDisk {
 
 #[derive(Debug, Default)]
 struct Shared {
+    syncs: Syncs,
     /// True if `defects` is not empty. It spares a healthy disk the lock.
     has_defects: AtomicBool,
     defects: Mutex<Vec<(PathBuf, DiskDefect)>>,
@@ -53,8 +56,8 @@ enum Operation {
 
 impl FaultyDisk {
     /// Creates a disk without defects. The files that exist count as synced.
-    pub fn new(real: RealDisk) -> Self {
-        Self { real, shared: Arc::default() }
+    pub fn new(real: RealDisk, syncs: Syncs) -> Self {
+        Self { real, shared: Arc::new(Shared { syncs, ..Shared::default() }) }
     }
 
     /// Gives exactly these directories a defect.
@@ -182,7 +185,7 @@ impl Disk for FaultyDisk {
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         self.shared.check(path, Operation::Other)?;
-        self.real.sync_dir(path)
+        self.shared.syncs.sync_dir(&self.real, path)
     }
 
     fn sync_all(&self, path: &Path) -> io::Result<()> {
@@ -190,7 +193,7 @@ impl Disk for FaultyDisk {
         for (_, unsynced_from) in below(&locked(&self.shared.unsynced_from), path) {
             unsynced_from.store(SYNCED, Ordering::SeqCst);
         }
-        self.real.sync_all(path)
+        if matches!(self.shared.syncs, Syncs::Skipped) { Ok(()) } else { self.real.sync_all(path) }
     }
 
     fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
@@ -210,7 +213,11 @@ impl Disk for FaultyDisk {
 
     fn put(&self, path: &Path, content: &[u8], sync: bool) -> io::Result<()> {
         self.shared.check(path, Operation::NeedsSpace)?;
-        self.real.put(path, content, sync)?;
+        let waits = sync && self.shared.syncs.waits_for(path);
+        self.real.put(path, content, waits)?;
+        if sync && !waits {
+            self.shared.syncs.defer_file(path)?;
+        }
         let unsynced_from = if sync { SYNCED } else { 0 };
         locked(&self.shared.unsynced_from).insert(path.to_owned(), Arc::new(unsynced_from.into()));
         Ok(())
@@ -267,7 +274,8 @@ impl DiskFile for FaultyFile {
     fn sync(&self) -> io::Result<()> {
         self.shared.check(&self.path, Operation::Other)?;
         self.unsynced_from.store(SYNCED, Ordering::SeqCst);
-        self.real.sync()
+        let syncs = &self.shared.syncs;
+        if syncs.waits_for(&self.path) { self.real.sync() } else { syncs.defer_file(&self.path) }
     }
 }
 
@@ -281,7 +289,7 @@ mod tests {
     use super::*;
 
     fn disk() -> (FaultyDisk, tempfile::TempDir) {
-        (FaultyDisk::new(RealDisk::default()), tempfile::tempdir().expect("a directory"))
+        (FaultyDisk::new(RealDisk::default(), Syncs::Skipped), tempfile::tempdir().expect("a directory"))
     }
 
     #[test]

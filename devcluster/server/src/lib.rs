@@ -21,10 +21,11 @@ mod locked_node;
 mod net;
 mod panics;
 mod server;
+mod syncs;
 
 use kr_wire::time::{Mono, Now};
 
-pub use crate::clock::Clock;
+pub use crate::clock::{Clock, StallWatch};
 pub use crate::faulty_disk::{DiskDefect, FaultyDisk};
 pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, Freeze, NodeHandle};
@@ -32,6 +33,7 @@ pub use crate::limits::Limits;
 pub use crate::locked_node::{LockedNode, RequestSink};
 pub use crate::net::login::{check_tls, tls_config};
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
+pub use crate::syncs::{DeferredSyncs, Syncs};
 
 /// State machine that the server runs: [`LockedNode`], or a small one in tests.
 pub trait Core: 'static {

@@ -46,7 +46,7 @@ impl LockedNode {
 
     fn report_requests(&mut self) {
         while let Some(observation) = self.node.poll_observation() {
-            (self.requests.observe)(observation, Clock::of_process().now());
+            (self.requests.observe)(observation, Clock::now());
         }
     }
 }

@@ -33,6 +33,8 @@ use crate::panics;
 const TURN_EVENTS: usize = 256;
 /// Maximum time until the loop runs again if there is no earlier deadline.
 const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
+/// Duration from which a turn is logged.
+const LOGGED_TURN: Duration = Duration::from_secs(1);
 
 /// Callback for the log lines of a node. It runs on the node's thread.
 pub type LogSink = Box<dyn FnMut(Level, &str) + Send>;
@@ -98,8 +100,7 @@ fn run<C: Core>(
     make: impl FnOnce(Now) -> Result<C, String>,
     mailbox: Mailbox<C::Status>,
 ) -> Exit {
-    let clock = Clock::of_process();
-    let core = match make(clock.now()) {
+    let core = match make(Clock::now()) {
         Ok(core) => core,
         Err(reason) => return Exit::NotStarted(reason),
     };
@@ -119,7 +120,6 @@ fn run<C: Core>(
     let node = NodeLoop {
         cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
         core,
-        clock,
         hub: hub.clone(),
         mailbox,
         flush: config.flush,
@@ -150,7 +150,6 @@ fn run<C: Core>(
 
 struct NodeLoop<C: Core> {
     core: C,
-    clock: Clock,
     hub: Rc<Hub>,
     mailbox: Mailbox<C::Status>,
     flush: FlushPool,
@@ -174,7 +173,7 @@ impl<C: Core> NodeLoop<C> {
                 return exit;
             }
             let now = Instant::now();
-            let deadline = deadline.map_or(now + LONGEST_SLEEP, |deadline| self.clock.instant(deadline));
+            let deadline = deadline.map_or(now + LONGEST_SLEEP, Clock::instant);
             let deadline = self.slow_links.next_due(&self.hub).map_or(deadline, |due| due.min(deadline));
             if !self.hub.events.borrow().is_empty() || deadline <= now {
                 // Let the connections run in between. Waiting for the alarm would not do that, because it is already
@@ -200,7 +199,7 @@ impl<C: Core> NodeLoop<C> {
         while let Ok(message) = self.mailbox.inbox.try_recv() {
             self.handle_message(message);
         }
-        let now = self.clock.now();
+        let now = Clock::now();
         while let Some(event) = self.slow_links.next_event(&self.hub) {
             self.core.handle(event, now);
         }
@@ -212,7 +211,7 @@ impl<C: Core> NodeLoop<C> {
         }
         let mut deadline = self.core.next_deadline();
         if deadline.is_some_and(|deadline| deadline <= now.mono) {
-            self.core.handle(Event::Tick, self.clock.now());
+            self.core.handle(Event::Tick, Clock::now());
             deadline = self.core.next_deadline();
         }
         while let Some(output) = self.slow_links.next_output(&self.hub) {
@@ -226,13 +225,18 @@ impl<C: Core> NodeLoop<C> {
         for channel in self.dirty.drain(..) {
             channel.write_turn(&self.hub);
         }
+        let took = Clock::now().mono - now.mono;
+        if took >= LOGGED_TURN {
+            let seconds = took.as_secs_f64();
+            (self.log)(Level::Warn, &format!("the node waited {seconds:.1} s for the disk or the processor"));
+        }
         deadline
     }
 
     fn handle_message(&mut self, message: NodeMessage<C::Status>) {
         match message {
             NodeMessage::Wake => {}
-            NodeMessage::Event(event) => self.core.handle(event, self.clock.now()),
+            NodeMessage::Event(event) => self.core.handle(event, Clock::now()),
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
             NodeMessage::Freeze(confirm, ended) => {
@@ -242,13 +246,13 @@ impl<C: Core> NodeLoop<C> {
             NodeMessage::CutOff(ports) => self.hub.cut_off(ports),
             NodeMessage::SlowDown(delays) => self.slow_links.set_delays(delays),
             NodeMessage::Rebalance(only, answer) => {
-                drop(answer.send(self.core.force_rebalance(only.as_deref(), self.clock.now())));
+                drop(answer.send(self.core.force_rebalance(only.as_deref(), Clock::now())));
             }
             NodeMessage::Flushed(token, result) => {
-                self.core.handle(Event::Flushed { token, result }, self.clock.now());
+                self.core.handle(Event::Flushed { token, result }, Clock::now());
             }
             NodeMessage::Cleaned(token, result) => {
-                self.core.handle(Event::Cleaned { token, result }, self.clock.now());
+                self.core.handle(Event::Cleaned { token, result }, Clock::now());
             }
         }
     }

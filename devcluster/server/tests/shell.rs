@@ -132,7 +132,7 @@ impl Core for Echo {
                 self.send(conn, b"tick");
             }
             Event::TlsEstablished { .. } | Event::LoginFailed { .. } => unreachable!("no login is required"),
-            Event::FaultRulesRemoved | Event::Checkpoint => {}
+            Event::FaultRulesRemoved | Event::WorkingNodes(_) | Event::Checkpoint => {}
             Event::Shutdown => self.out.push_back(Output::Stopped),
         }
     }

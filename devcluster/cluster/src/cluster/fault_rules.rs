@@ -9,6 +9,7 @@ use kr_wire::time::Mono;
 
 use crate::cluster::Cluster;
 use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
+use crate::nodes::dispatcher::{Command, FaultCommand};
 
 /// Pause between two checks while waiting for hits.
 const HITS_POLL: Duration = Duration::from_millis(10);
@@ -17,7 +18,7 @@ const HITS_POLL: Duration = Duration::from_millis(10);
 const MAX_UNUSED_RULES: usize = 500;
 
 fn now() -> Mono {
-    Clock::of_process().now().mono
+    Clock::now().mono
 }
 
 impl Cluster {
@@ -28,6 +29,7 @@ impl Cluster {
     pub async fn add_rule(&self, rule: FaultRule) -> Result<RuleStatus, RuleError> {
         let added = self.inner.fault_rules.add(rule, now())?;
         self.log(Level::Info, &format!("fault rule {} added: {}", added.id, added.rule));
+        self.ask(|reply| Command::Fault(FaultCommand::RulesChanged(reply))).await;
         Ok(added)
     }
 
@@ -65,6 +67,7 @@ impl Cluster {
         }
         self.remember_unused(&removed);
         self.send_to_nodes(|| Event::FaultRulesRemoved).await;
+        self.ask(|reply| Command::Fault(FaultCommand::RulesChanged(reply))).await;
         removed
     }
 

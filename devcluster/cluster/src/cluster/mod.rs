@@ -9,6 +9,7 @@ mod inject;
 mod rebalance;
 mod reshape;
 mod resolve;
+pub(crate) mod stalls;
 mod traffic_requests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -24,6 +25,7 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
 use crate::logs;
 use crate::nodes::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
+use crate::nodes::host::Handle;
 use crate::nodes::lookup::Brokers;
 use crate::readiness::{self, Seen};
 use crate::spec::{TopicSpec, profile_name};
@@ -31,8 +33,8 @@ use crate::state_file::State;
 use crate::status::{Action, ClusterStatus, NodeReport, NodeView};
 use crate::traffic::Traffic;
 
-/// Maximum time for a node to return its status. A slower node counts as not responding.
-const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
+/// Maximum time for all nodes to return their status, even on a slow machine. A slower node counts as not responding.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(4);
 /// Minimum time that a cluster must be not ready before its status says so.
 const STATUS_SETTLE: Duration = Duration::from_millis(100);
 /// Minimum interval between two checks while waiting for readiness. Much shorter than a start takes.
@@ -349,10 +351,12 @@ impl Drop for Inner {
 
 /// Requests the status of every node. A node that is down, frozen or blocked has none.
 pub(crate) async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
+    let ask = |handle: Handle| tokio::spawn(async move { handle.status(STATUS_TIMEOUT).await });
+    let answers: Vec<_> = snapshots.iter().map(|snapshot| snapshot.handle.clone().map(ask)).collect();
     let mut seen = Vec::new();
-    for snapshot in snapshots {
-        let status = match &snapshot.handle {
-            Some(handle) => handle.status(STATUS_TIMEOUT).await,
+    for (snapshot, answer) in snapshots.iter().zip(answers) {
+        let status = match answer {
+            Some(answer) => answer.await.ok().flatten(),
             None => None,
         };
         seen.push(Seen { id: snapshot.node.id, status, cut_off: snapshot.cut_off.clone() });

@@ -155,6 +155,18 @@ impl Ledger {
         self.effects().any(|effect| is_hold_of(effect, node))
     }
 
+    /// Returns true if a fault can keep a peer from answering a node in time.
+    pub(crate) fn disturbs(&self, node: i32, peer: i32) -> bool {
+        self.effects().any(|effect| match effect {
+            Effect::Down(faulty, _) | Effect::Paused(faulty) | Effect::Disk { node: faulty, .. } => {
+                *faulty == peer
+            }
+            Effect::Cut(links) | Effect::Slow { links, .. } => {
+                links.of(node).into_iter().any(|other| other == peer)
+            }
+        })
+    }
+
     /// Returns the time at which the node runs again, or `None` if no time limit brings it back.
     pub(crate) fn held_until(&self, node: i32) -> Option<Instant> {
         self.last_end(|effect| is_hold_of(effect, node))

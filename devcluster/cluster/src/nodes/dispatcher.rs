@@ -114,6 +114,7 @@ impl Dispatcher {
 
     /// Starts every node.
     pub(crate) fn start_all(&mut self) {
+        self.announce_working_nodes();
         let nodes: Vec<_> = self.hosts.keys().copied().collect();
         for node in nodes {
             self.start(node);
@@ -124,7 +125,10 @@ impl Dispatcher {
     pub(crate) async fn run(mut self, mut inbox: mpsc::Receiver<Command>) {
         while let Some(command) = inbox.recv().await {
             match command {
-                Command::Snapshots(reply) => drop(reply.send(self.snapshots())),
+                Command::Snapshots(reply) => {
+                    let _ = reply.send(self.snapshots());
+                    continue;
+                }
                 Command::Act { action, nodes, duration, reply } => self.act(action, nodes, duration, reply),
                 Command::Ended { node, run, exit } => self.ended(node, run, exit),
                 Command::Fault(command) => self.handle_fault(command),
@@ -134,11 +138,14 @@ impl Dispatcher {
                 }
                 Command::ReplaceDisk(node, reply) => drop(reply.send(self.replace_disk(node))),
                 Command::End(reply) => {
+                    let syncs = self.site.syncs.clone();
                     drop(self);
+                    let _ = tokio::task::spawn_blocking(move || syncs.finish()).await;
                     let _ = reply.send(());
                     return;
                 }
             }
+            self.announce_working_nodes();
         }
     }
 

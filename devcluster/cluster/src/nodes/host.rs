@@ -1,6 +1,6 @@
 //! Node of a running cluster: its ports, its thread and its state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,9 +8,11 @@ use std::sync::Arc;
 
 use kr_collections::CollectMap as _;
 use kr_log::{DirLock, RealDisk};
-use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter};
+use kr_node::{
+    Event, FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter,
+};
 use kr_server::{
-    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig,
+    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig, Syncs,
 };
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
@@ -38,6 +40,7 @@ pub(crate) struct Site {
     pub(crate) state: State,
     pub(crate) disk: RealDisk,
     pub(crate) flush: FlushPool,
+    pub(crate) syncs: Syncs,
     pub(crate) shares: Shares,
     pub(crate) seed: Option<Arc<Seed>>,
     pub(crate) node_secret: NodeSecret,
@@ -58,12 +61,16 @@ impl Site {
             let directory = initial_voters.get(&NodeId(node.id)).copied().unwrap_or(DirectoryId(random_id()));
             let quorum = QuorumMode::Dynamic { initial_voters: initial_voters.clone() };
             let formatted =
-                kr_node::format(&NodeConfig { quorum, ..self.config(node) }, &self.disk, directory);
+                kr_node::format(&NodeConfig { quorum, ..self.config(node) }, &self.node_disk(), directory);
             formatted.map_err(|error| UpError::NodeEnded {
                 node: node.id,
                 reason: format!("could not start: {error}"),
             })
         })
+    }
+
+    fn node_disk(&self) -> FaultyDisk {
+        FaultyDisk::new(self.disk.clone(), self.syncs.clone())
     }
 
     fn config(&self, node: &NodeState) -> NodeConfig {
@@ -153,6 +160,8 @@ pub(crate) struct Host {
     pub(crate) state: HostState,
     /// Number of starts. Distinguishes the end of an earlier run from the end of the current one.
     pub(crate) run: u64,
+    /// Nodes that it is patient with.
+    working_nodes: BTreeSet<NodeId>,
     ports: Vec<(Listener, Port)>,
     /// Created at the first start.
     disk: Option<FaultyDisk>,
@@ -161,7 +170,7 @@ pub(crate) struct Host {
 impl Host {
     /// Creates a node that is not running yet. The ports stay reserved for it.
     pub(crate) fn new(node: NodeState, ports: Vec<(Listener, Port)>) -> Self {
-        Self { node, state: HostState::Stopped, run: 0, ports, disk: None }
+        Self { node, state: HostState::Stopped, run: 0, working_nodes: BTreeSet::new(), ports, disk: None }
     }
 
     /// Starts the node with the data on its disk, which may be an empty directory.
@@ -170,7 +179,7 @@ impl Host {
         for (listener, port) in &mut self.ports {
             listeners.extend(port.listen()?.into_iter().map(|socket| (*listener, socket)));
         }
-        let config = site.config(&self.node);
+        let config = NodeConfig { working_nodes: self.working_nodes.clone(), ..site.config(&self.node) };
         let limits = Limits {
             connections: Limits::from_properties(&config.properties).connections.min(site.shares.connections),
             ..Limits::from_properties(&config.properties)
@@ -183,7 +192,7 @@ impl Host {
             log: logs::sink(&site.cluster_dir.logs(), &logs::node_log(self.node.id)),
         };
         let real = site.disk.clone();
-        let disk = self.disk.get_or_insert_with(|| FaultyDisk::new(real.clone())).clone();
+        let disk = self.disk.get_or_insert_with(|| site.node_disk()).clone();
         // The errors of an earlier run need no further restart.
         disk.take_failure();
         let requests = site.traffic.sink(config.node_id);
@@ -203,6 +212,14 @@ impl Host {
         }
         self.disk = None;
         site.cluster_dir.delete_node(&self.node, site.state.log_dirs)
+    }
+
+    /// Tells the node which nodes work, if that has changed. A node that is down learns it at its start.
+    pub(crate) fn set_working_nodes(&mut self, nodes: BTreeSet<NodeId>) {
+        if let Some(handle) = self.state.handle().filter(|_| nodes != self.working_nodes) {
+            handle.send(Event::WorkingNodes(nodes.clone()));
+        }
+        self.working_nodes = nodes;
     }
 
     /// Gives exactly these directories a defect.

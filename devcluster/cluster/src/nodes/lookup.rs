@@ -29,7 +29,7 @@ use crate::nodes::dispatcher::NodeSnapshot;
 use crate::spec::TopicSpec;
 
 /// Maximum time for one broker to answer a lookup.
-const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(4);
 const RESPONSE_MAX_BYTES: usize = 100 << 20;
 const METADATA_VERSION: i16 = 12;
 const CREATE_TOPICS_VERSION: i16 = 7;

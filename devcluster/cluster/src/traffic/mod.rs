@@ -145,7 +145,7 @@ impl Traffic {
     /// Starts a trace. It gets every request that a node receives after this call.
     pub(crate) fn subscribe(self: &Arc<Self>, options: TraceOptions) -> Subscription {
         let (sender, queue) = mpsc::channel(QUEUE_MAX_REQUESTS);
-        let (backlog, started) = (Arc::new(Backlog::default()), Clock::of_process().now().mono);
+        let (backlog, started) = (Arc::new(Backlog::default()), Clock::now().mono);
         let trace = RunningTrace { options, started, queue: sender, backlog: Arc::clone(&backlog) };
         self.change_traces(|traces| traces.push(trace));
         Subscription { queue, backlog, traffic: Arc::clone(self) }
@@ -154,7 +154,7 @@ impl Traffic {
     /// Returns the clients that were connected within `since`. Starts all counts again if `reset` is true.
     pub(crate) fn clients(&self, since: Duration, reset: bool) -> ClientList {
         let mut table = locked(&self.clients);
-        let now = Clock::of_process().now();
+        let now = Clock::now();
         let list = table.list(since, now);
         if reset {
             table.reset(now);

@@ -140,7 +140,7 @@ mod tests {
             source: Source::Client,
             user: None,
             header: RequestHeader { api_key: 16, api_version: 0, correlation_id, client_id: None },
-            received: Clock::of_process().now(),
+            received: Clock::now(),
             request: Default::default(),
             request_bytes,
             response: Vec::new(),
@@ -159,7 +159,7 @@ mod tests {
         let subscription = traffic.subscribe(TraceOptions::default());
         let mut sink = traffic.sink(NodeId(1));
         for number in 0..100 {
-            (sink.observe)(served(number, 1 << 20), Clock::of_process().now());
+            (sink.observe)(served(number, 1 << 20), Clock::now());
         }
         let (ours, theirs) = UnixStream::pair().unwrap();
         let mut trace = Trace::new(BufReader::new(ours));

@@ -2,6 +2,7 @@
 //!
 //! A tick performs only the first task that is due, because its records must be replayed before the next task.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_kafka::features::{ELR_VERSION, METADATA_VERSION, gate};
@@ -89,6 +90,11 @@ impl Controller {
         }
     }
 
+    /// Replaces [`super::ControllerConfig::patience`]. This also applies to the sessions that are running.
+    pub fn set_patience(&mut self, patience: BTreeMap<NodeId, Duration>) {
+        self.config.patience = patience;
+    }
+
     /// Extends the session of a broker whose heartbeat waits for a response from this controller.
     pub fn broker_waits(&mut self, broker: NodeId, epoch: BrokerEpoch, now: Now) {
         self.liveness.extend(broker, epoch, now.mono + self.config.session_timeout);
@@ -104,7 +110,8 @@ impl Controller {
             Some(schedule.unclean),
             self.recoveries.next_deadline(),
         ];
-        periodic.into_iter().flatten().chain(self.liveness.next_end(&self.image)).min()
+        let session = self.liveness.next_end(&self.image, &self.config.patience);
+        periodic.into_iter().flatten().chain(session.map(|(ends, _)| ends)).min()
     }
 
     /// Performs one task that is due: fences a broker whose session expired, elects leaders, removes expired
@@ -114,9 +121,9 @@ impl Controller {
         let Some(mut schedule) = self.schedule else {
             return Outcome::default();
         };
-        if let Some(broker) =
-            self.liveness.first_expired(&self.image, now).and_then(|id| self.image.broker(id))
-        {
+        let expired =
+            self.liveness.next_end(&self.image, &self.config.patience).filter(|(ends, _)| *ends <= now);
+        if let Some(broker) = expired.and_then(|(_, id)| self.image.broker(id)) {
             return Outcome::split(self.fence(broker.id, broker.epoch), ());
         }
         let mut records = Vec::new();

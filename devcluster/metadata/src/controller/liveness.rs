@@ -3,6 +3,7 @@
 //! Only the active controller has this state. It is not recorded, and restarts with each activation.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use kr_collections::CollectMap as _;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
@@ -78,21 +79,13 @@ impl Liveness {
         self.sessions.get(&id).is_some_and(|s| s.epoch == epoch && s.metadata_offset < 0)
     }
 
-    /// Returns the end of a broker's session, or `None` if it has no session.
-    fn ends(&self, broker: &Broker) -> Option<Mono> {
-        self.sessions.get(&broker.id).filter(|s| s.epoch == broker.epoch).map(|s| s.ends)
-    }
-
-    /// Returns the unfenced broker whose session expired first.
-    pub fn first_expired(&self, image: &Image, now: Mono) -> Option<NodeId> {
-        let unfenced = image.brokers().filter(|b| !b.fenced);
-        let ended = unfenced.filter_map(|b| Some((self.ends(b)?, b.id))).filter(|(ends, _)| *ends <= now);
-        ended.min().map(|(_, id)| id)
-    }
-
-    /// Returns the time at which the next session of an unfenced broker ends.
-    pub fn next_end(&self, image: &Image) -> Option<Mono> {
-        image.brokers().filter(|b| !b.fenced).filter_map(|b| self.ends(b)).min()
+    /// Returns the unfenced broker whose session ends first, with that time.
+    pub fn next_end(&self, image: &Image, patience: &BTreeMap<NodeId, Duration>) -> Option<(Mono, NodeId)> {
+        let end = |broker: &Broker| {
+            let session = self.sessions.get(&broker.id).filter(|s| s.epoch == broker.epoch)?;
+            Some((session.ends + patience.get(&broker.id).copied().unwrap_or_default(), broker.id))
+        };
+        image.brokers().filter(|b| !b.fenced).filter_map(end).min()
     }
 
     /// Stores the offset of a broker's registration record.

@@ -256,7 +256,8 @@ impl Controller {
     fn waits_for(&self, partition: &Partition, replica: NodeId, waited: Duration, now: Mono) -> bool {
         let Some(broker) = self.image.broker(replica) else { return false };
         let is_online = partition.directory(replica).is_none_or(|dir| broker.has_online_directory(dir));
-        let is_alive = self.liveness.is_alive(replica, broker.epoch, now);
+        let is_alive =
+            self.config.patience.contains_key(&replica) || self.liveness.is_alive(replica, broker.epoch, now);
         is_online && (waited < self.config.session_timeout || (is_alive && waited < MAX_WAIT))
     }
 

@@ -22,6 +22,8 @@ pub struct ControllerConfig {
     /// Time without a heartbeat after which a broker is fenced if its connection was closed. `None` ignores closed
     /// connections.
     pub lost_grace: Option<Duration>,
+    /// Time that is added to the sessions of brokers that are known to work.
+    pub patience: BTreeMap<NodeId, Duration>,
     /// Interval between NoOp records (`metadata.max.idle.interval.ms`). `None` disables them.
     pub max_idle: Option<Duration>,
     /// Ids of all voters. Features can only be changed if all of them are registered.
@@ -52,6 +54,7 @@ impl Default for ControllerConfig {
             cluster_id: String::new(),
             session_timeout: DEFAULT_SESSION_TIMEOUT,
             lost_grace: None,
+            patience: BTreeMap::new(),
             max_idle: Some(Duration::from_millis(500)),
             quorum: Vec::new(),
             static_config: BTreeMap::new(),

@@ -266,6 +266,7 @@ impl BrokerDriver<'_> {
             CallTag::ReplicaFetch { leader, generation } => {
                 self.replica_driver().replica_fetched(leader, generation, result);
             }
+            CallTag::InterruptFetch => {}
             CallTag::AlterPartition => self.replica_driver().isr_answered(response_of(result)),
             CallTag::Placements => self.replica_driver().placements_answered(response_of(result).as_ref()),
             CallTag::AutoCreate => self.broker.auto_create.answered(self.env, response_of(result)),

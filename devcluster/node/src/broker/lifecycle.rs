@@ -18,7 +18,10 @@ use crate::config::listeners::Listeners;
 use crate::config::{NodeConfig, Settings};
 use crate::network::advertised::own_endpoints;
 
-/// Delay before a failed registration or heartbeat is sent again.
+/// First delay before a failed registration or heartbeat is sent again. A new controller is active a moment after its
+/// election. The delay doubles up to [`RETRY`].
+const FIRST_RETRY: Duration = Duration::from_micros(500);
+/// Longest such delay.
 const RETRY: Duration = Duration::from_millis(10);
 
 /// Stage in the life cycle of a broker.
@@ -48,6 +51,8 @@ pub(crate) struct Lifecycle {
     /// True if something changed while a request was pending. The next request is then sent immediately after the
     /// response.
     hurry: bool,
+    /// Delay after the next failure.
+    backoff: Duration,
 }
 
 /// Action that a response from the controller requires.
@@ -74,6 +79,7 @@ impl Lifecycle {
             stage: Stage::Unregistered,
             next_at: Some(now.mono),
             hurry: false,
+            backoff: FIRST_RETRY,
         }
     }
 
@@ -111,6 +117,7 @@ impl Lifecycle {
 
     /// Sends the next request as soon as possible, because metadata or the active controller has changed.
     pub(crate) fn send_soon(&mut self, now: Now) {
+        self.backoff = FIRST_RETRY;
         match self.next_at {
             Some(at) => self.next_at = Some(at.min(now.mono)),
             None => self.hurry = true,
@@ -167,7 +174,8 @@ impl Lifecycle {
 
     /// Schedules a retry after a request that could not be sent or was not answered.
     pub(crate) fn failed(&mut self, now: Now) {
-        self.next_at = Some(now.mono + RETRY);
+        self.next_at = Some(now.mono + self.backoff);
+        self.backoff = (2 * self.backoff).min(RETRY);
     }
 
     /// Handles the response to the registration.
@@ -217,6 +225,7 @@ impl Lifecycle {
             self.failed(now);
             return Consequence::None;
         }
+        self.backoff = FIRST_RETRY;
         let pause = if self.hurry || matches!(self.stage, Stage::ShuttingDown { .. }) {
             RETRY.min(settings.heartbeat_interval)
         } else {

@@ -332,6 +332,11 @@ impl ControllerDriver<'_> {
         self.env.log(Level::Info, "this node is no longer the active controller".to_owned());
     }
 
+    /// Applies a change of the working nodes to the sessions of the brokers.
+    pub(crate) fn update_patience(&mut self) {
+        self.controller.machine.set_patience(self.env.config.session_patience());
+    }
+
     /// Remembers that a link to a node was closed (profile `fast`). It counts when this controller becomes active.
     pub(crate) fn link_lost(&mut self, node: NodeId) {
         self.controller.lost.insert(node);

@@ -97,6 +97,7 @@ impl Env {
             links: Links::new(
                 config.node_id,
                 config.node_secret.clone().filter(|_| settings.listeners.is_secured),
+                config.link_patience(),
             ),
             quotas: Quotas::new(&settings),
             mutes: Mutes::default(),

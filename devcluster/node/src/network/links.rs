@@ -17,6 +17,7 @@ use kr_wire::messages::{ApiKey, ApiVersionsRequest};
 use kr_wire::time::{Mono, Now};
 
 use crate::config::node_secret::NodeSecret;
+use crate::config::patience::ExtraTime;
 use crate::event::{LinkDownReason, LinkId};
 use crate::output::Output;
 use crate::request::Token;
@@ -111,6 +112,8 @@ pub(crate) enum CallTag {
     DeadLetters { copy: u64 },
     /// OffsetForLeaderEpoch request for an unclean recovery.
     LogEnds { broker: NodeId },
+    /// ApiVersions request of a follower, which ends the wait of its fetch on the same connection.
+    InterruptFetch,
     /// Fetch request of a follower.
     ReplicaFetch { leader: NodeId, generation: u64 },
 }
@@ -195,14 +198,16 @@ pub(crate) struct Links {
     node_id: NodeId,
     /// Secret for the login, if the cluster is secured.
     secret: Option<NodeSecret>,
+    /// Time that is added to the timeouts of requests.
+    pub(crate) patience: ExtraTime,
     links: BTreeMap<Purpose, Link>,
     by_id: BTreeMap<LinkId, Purpose>,
     next_id: u64,
 }
 
 impl Links {
-    pub(crate) fn new(node_id: NodeId, secret: Option<NodeSecret>) -> Self {
-        Self { node_id, secret, links: BTreeMap::new(), by_id: BTreeMap::new(), next_id: 0 }
+    pub(crate) fn new(node_id: NodeId, secret: Option<NodeSecret>, patience: ExtraTime) -> Self {
+        Self { node_id, secret, patience, links: BTreeMap::new(), by_id: BTreeMap::new(), next_id: 0 }
     }
 
     /// Sends a request. Opens the connection first if necessary. The result is returned later as [`Ended`].
@@ -251,11 +256,7 @@ impl Links {
         let Some(link) = self.find(id) else { return };
         out.extend(login);
         link.stage = Stage::Negotiating;
-        let mut request = ApiVersionsRequest::default();
-        request.client_software_name = NODE_SOFTWARE.into();
-        request.client_software_version = env!("CARGO_PKG_VERSION").into();
-        let body = CallBody::message(RequestKind::ApiVersions(request));
-        link.transmit(node_id, None, &body, 3, now.mono + CONNECT_TIMEOUT, out)
+        link.transmit(node_id, None, &CallBody::api_versions(), 3, now.mono + CONNECT_TIMEOUT, out)
             .expect("ApiVersions has a version 3");
     }
 
@@ -312,18 +313,23 @@ impl Links {
 
     /// Closes connections on which a request has timed out.
     pub(crate) fn expire(&mut self, now: Now, out: &mut VecDeque<Output>) -> Vec<Ended> {
-        let late: Vec<LinkId> = self
-            .links
-            .values()
-            .filter(|l| l.deadline().is_some_and(|d| d <= now.mono))
-            .map(|l| l.id)
-            .collect();
+        let late: Vec<LinkId> =
+            self.deadlines().filter(|(at, _)| *at <= now.mono).map(|(_, id)| id).collect();
         late.into_iter().flat_map(|id| self.close(id, CallFailure::TimedOut, out)).collect()
     }
 
     /// Returns the earliest deadline of all pending requests.
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.links.values().filter_map(Link::deadline).min()
+        self.deadlines().map(|(at, _)| at).min()
+    }
+
+    fn deadlines(&self) -> impl Iterator<Item = (Mono, LinkId)> {
+        self.links.iter().filter_map(|(purpose, link)| {
+            Some((
+                link.deadline()? + self.patience.get(&purpose.peer()).copied().unwrap_or_default(),
+                link.id,
+            ))
+        })
     }
 
     fn find(&mut self, id: LinkId) -> Option<&mut Link> {
@@ -414,6 +420,14 @@ impl Link {
 impl CallBody {
     pub(crate) fn message(request: RequestKind) -> Self {
         Self::Message(Box::new(request))
+    }
+
+    /// Returns the ApiVersions request with which a node introduces itself.
+    pub(crate) fn api_versions() -> Self {
+        let mut request = ApiVersionsRequest::default();
+        request.client_software_name = NODE_SOFTWARE.into();
+        request.client_software_version = env!("CARGO_PKG_VERSION").into();
+        Self::message(RequestKind::ApiVersions(request))
     }
 
     fn api_key(&self) -> i16 {

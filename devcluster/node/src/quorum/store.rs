@@ -57,13 +57,16 @@ impl QuorumStore {
         Self { disk, dir }
     }
 
-    /// Reads the quorum-state file. Returns `None` if it does not exist.
+    /// Reads the quorum-state file. Returns `None` if it does not exist, or if a power failure has left it empty.
     pub(crate) fn read_election(&self) -> Result<Option<Election>, StoreError> {
         let path = self.dir.join(layout::QUORUM_STATE);
         if !self.disk.exists(&path) {
             return Ok(None);
         }
         let bytes = self.disk.read(&path).map_err(io_error("read", &path))?;
+        if bytes.is_empty() {
+            return Ok(None);
+        }
         let state = QuorumState::parse(&String::from_utf8_lossy(&bytes))
             .map_err(|error| StoreError::Unreadable { path, reason: error.to_string() })?;
         let directory = match state.version {

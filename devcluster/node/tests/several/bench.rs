@@ -63,6 +63,8 @@ struct Machine {
     next_conn: u64,
     /// Number of times that the node was started.
     life: u64,
+    /// Events that wait while the node does not run.
+    starved: Option<Vec<Event>>,
 }
 
 /// The nodes and the events between them.
@@ -101,7 +103,7 @@ impl Bench {
             let directory = DirectoryId(Uuid::from_u128((id as u128) << 64));
             kr_node::format(&config, &disk, directory).expect("formats");
             let (conns, links) = (BTreeMap::new(), BTreeMap::new());
-            (id, Machine { config, disk, node: None, conns, links, next_conn: 1, life: 0 })
+            (id, Machine { config, disk, node: None, conns, links, next_conn: 1, life: 0, starved: None })
         };
         let mut bench = Self {
             machines: (1..=3).map(machine).collect(),
@@ -144,6 +146,22 @@ impl Bench {
             self.machine(peer).conns.remove(&conn);
             self.due.push_back((peer, Event::Closed { conn }));
         }
+    }
+
+    /// Stops running a node. Its connections stay open.
+    pub fn starve(&mut self, id: i32) {
+        self.machine(id).starved = Some(Vec::new());
+    }
+
+    /// Runs a starved node again. It sees its timeouts before the events that have waited.
+    pub fn resume(&mut self, id: i32) {
+        let waiting = self.machine(id).starved.take().unwrap_or_default();
+        [Event::Tick].into_iter().chain(waiting).for_each(|event| self.pass(id, event));
+    }
+
+    /// Passes an event to a node.
+    pub fn pass(&mut self, id: i32, event: Event) {
+        self.due.push_back((id, event));
     }
 
     /// Gives a killed node an empty disk with another directory id.
@@ -267,7 +285,11 @@ impl Bench {
             return self.handle(id, event);
         }
         self.busy = 0;
-        let nodes = self.machines.values().filter_map(|machine| machine.node.as_ref());
+        let nodes = self
+            .machines
+            .values()
+            .filter(|machine| machine.starved.is_none())
+            .filter_map(|machine| machine.node.as_ref());
         let next = nodes.filter_map(Node::next_deadline).min().unwrap_or(limit).min(limit);
         let next = next.max(self.now.mono + Duration::from_micros(1));
         self.now.wall_ms += (next.0 / 1000 - self.now.mono.0 / 1000) as i64;
@@ -279,7 +301,9 @@ impl Bench {
 
     fn handle(&mut self, id: i32, event: Event) {
         let now = self.now;
-        if let Some(node) = &mut self.machine(id).node {
+        if let Some(waiting) = &mut self.machine(id).starved {
+            waiting.extend((!matches!(event, Event::Tick)).then_some(event));
+        } else if let Some(node) = &mut self.machine(id).node {
             node.handle(event, now);
             self.drain(id);
         }

@@ -7,6 +7,7 @@ mod following;
 mod forwarding;
 mod in_sync;
 mod nearest;
+mod patience;
 mod recovery;
 mod registering;
 mod secured;

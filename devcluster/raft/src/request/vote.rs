@@ -32,7 +32,8 @@ impl Raft {
         let ballot = Ballot {
             candidate: request.candidate,
             pre_vote: request.pre_vote,
-            now: self.now.mono,
+            is_leader_alive: matches!(&self.state, State::Follower(follower)
+                if follower.is_leader_alive(self.now.mono, self.patience_with_leader(follower))),
             is_up_to_date: self.log.is_covered_by(request.last_epoch, request.last_offset)
                 || mutant!(self.config, votes_ignore_log),
         };

@@ -1,5 +1,7 @@
 //! Follower: fetches from the leader of its epoch.
 
+use std::time::Duration;
+
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::time::Mono;
 
@@ -30,8 +32,8 @@ impl Follower {
     /// Returns true if the leader seems to be alive.
     ///
     /// An observer stays a follower after the fetch deadline, but may be a voter that has not fetched its addition yet.
-    pub(crate) fn is_leader_alive(&self, now: Mono) -> bool {
-        self.has_fetched && self.suspected_until.is_none() && now <= self.fetch_deadline
+    pub(crate) fn is_leader_alive(&self, now: Mono, patience: Duration) -> bool {
+        self.has_fetched && self.suspected_until.is_none() && now <= self.fetch_deadline + patience
     }
 
     /// Returns the time at which a voter starts an election.

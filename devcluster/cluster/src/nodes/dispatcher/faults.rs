@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use kr_collections::CollectMap as _;
-use kr_node::Level;
-use kr_server::DiskDefect;
+use kr_node::{Level, Source};
+use kr_server::{Clock, DiskDefect};
+use kr_wire::ids::NodeId;
 use tokio::sync::oneshot;
 
 use super::{Command, Dispatcher, Waiting};
@@ -27,6 +28,8 @@ pub(crate) enum FaultCommand {
     Heal(oneshot::Sender<Vec<NodeReport>>),
     /// End all faults but leave the nodes that are down, because the cluster shuts down.
     Clear(oneshot::Sender<()>),
+    /// A fault rule was added or removed.
+    RulesChanged(oneshot::Sender<()>),
     /// Return the active faults.
     List(oneshot::Sender<Vec<ActiveFault>>),
 }
@@ -39,6 +42,8 @@ pub(super) struct Faults {
     pub(super) restarts: BTreeSet<i32>,
     /// Nodes that lose their unflushed data when their thread has ended.
     pub(super) losing_power: BTreeSet<i32>,
+    /// True if a fault rule applies to the requests of nodes. It can keep a connection silent until it is removed.
+    has_rules_for_nodes: bool,
 }
 
 impl Faults {
@@ -67,6 +72,12 @@ impl Dispatcher {
                 let ended = self.faults.ledger.remove(|_| true);
                 self.end_faults(&ended);
                 self.faults.restarts.clear();
+                let _ = reply.send(());
+            }
+            FaultCommand::RulesChanged(reply) => {
+                let rules = self.site.fault_rules.list(Clock::now().mono);
+                self.faults.has_rules_for_nodes =
+                    rules.iter().any(|status| status.rule.selector.from.contains(&Source::Node));
                 let _ = reply.send(());
             }
             FaultCommand::List(reply) => drop(reply.send(self.faults.ledger.describe(Instant::now()))),
@@ -167,6 +178,18 @@ impl Dispatcher {
             Err(error) => (self.log)(Level::Error, &format!("node {node}: {error}")),
         }
         Some(lost)
+    }
+
+    /// Tells each node which nodes it can expect to answer. Only the silence of the others is a failure.
+    pub(super) fn announce_working_nodes(&mut self) {
+        let Faults { ledger, has_rules_for_nodes, .. } = &self.faults;
+        let candidates =
+            self.hosts.values().filter(|host| host.state.reason().is_none() && !has_rules_for_nodes);
+        let candidates: Vec<i32> = candidates.map(|host| host.node.id).collect();
+        for (node, host) in &mut self.hosts {
+            let working = candidates.iter().filter(|peer| !ledger.disturbs(*node, **peer));
+            host.set_working_nodes(working.map(|peer| NodeId(*peer)).collect());
+        }
     }
 
     fn apply_to_all(&self) {

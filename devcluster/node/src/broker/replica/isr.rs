@@ -58,6 +58,8 @@ impl ReplicaDriver<'_> {
 
     pub(super) fn shrink_isrs(&mut self) {
         let (lag, now) = (self.env.settings.replica_lag_max, self.env.now);
+        let patience = self.env.config.replica_patience();
+        let lag = |id| lag + patience.get(&id).copied().unwrap_or_default();
         let Replicas { index, partitions, isr, .. } = self.replicas;
         index.lagging.retain(|key| {
             let Some(partition) = partitions.get_mut(key) else { return false };

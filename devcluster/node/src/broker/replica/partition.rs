@@ -350,7 +350,7 @@ impl Partition {
     }
 
     /// Requests to remove replicas that have fallen behind from the ISR. Returns `true` if there is a change to send.
-    pub(crate) fn shrink_isr(&mut self, lag_max: Duration, now: Now) -> bool {
+    pub(crate) fn shrink_isr(&mut self, lag_max: impl Fn(NodeId) -> Duration, now: Now) -> bool {
         let end = self.log.end_offset();
         let node_id = self.node_id;
         let Role::Leader(leader) = &mut self.role else { return false };
@@ -362,7 +362,7 @@ impl Partition {
                 || leader
                     .followers
                     .get(*id)
-                    .is_some_and(|p| p.log_end == Some(end) || p.keeps_up(lag_max, now))
+                    .is_some_and(|p| p.log_end == Some(end) || p.keeps_up(lag_max(*id), now))
         };
         let isr: Vec<NodeId> = self.assignment.isr.iter().copied().filter(in_sync).collect();
         if isr.len() == self.assignment.isr.len() {
