@@ -78,6 +78,9 @@ impl Node {
         if !api.has_version(header.api_version) {
             return self.refuse_version(conn, header, api);
         }
+        if self.env.conns.get(conn).is_some_and(|state| state.is_waiting_node()) {
+            self.with_broker(|broker| broker.replica_driver().interrupt_fetch(conn));
+        }
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
         self.env.charge_request(self.quorum.image(), conn, &mut ctx, row.options.quota, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {

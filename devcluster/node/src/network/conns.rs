@@ -23,6 +23,7 @@ use crate::quota::RequestQuota;
 use crate::request::endpoint::LocalEndpoint;
 use crate::request::response_changes::ResponseChanges;
 use crate::request::{Context, Sender, Token};
+use crate::selection::NODE_SOFTWARE;
 
 /// Source of a request, which determines the recipient of the response.
 #[derive(Clone, Debug)]
@@ -82,6 +83,11 @@ impl Conn {
     /// Returns the name of the client library, if the client has sent it.
     pub(crate) fn software_name(&self) -> Option<&str> {
         self.software.as_deref()?.split(' ').next()
+    }
+
+    /// Returns true if another node has opened the connection and waits for a response.
+    pub(crate) fn is_waiting_node(&self) -> bool {
+        !self.answers.is_empty() && self.software_name() == Some(NODE_SOFTWARE)
     }
 }
 

@@ -10,6 +10,7 @@ use kr_wire::message::RequestKind;
 use kr_wire::topic_ref::TopicRef;
 
 use super::bench::{Bench, Delivery, PeerRequest, topic};
+use super::in_sync::{TOPIC, partition, produce};
 
 /// API key of Fetch.
 const FETCH: i16 = 1;
@@ -43,6 +44,21 @@ fn response_for_all_partitions(request: &FetchRequest, answer: &FetchPartitionRe
             .collect(),
     });
     FetchResponse { topics: topics.collect(), ..FetchResponse::default() }
+}
+
+#[test]
+fn first_write_to_a_new_partition_does_not_wait_for_an_earlier_fetch() {
+    let mut bench = Bench::start();
+    let RequestKind::CreateTopics(mut earlier) = topic("zone") else { panic!("another request") };
+    earlier.topics[0].num_partitions = 3;
+    bench.create(1, &RequestKind::CreateTopics(earlier));
+    bench.run_for(Duration::from_millis(700));
+    bench.create_topic(1, TOPIC);
+    let began = bench.now();
+    bench.run_for(Duration::from_millis(1));
+    let leader = partition(&mut bench, 1).leader_id.0;
+    assert_eq!(produce(&mut bench, leader, -1), ErrorCode::NONE);
+    assert!(bench.now() - began < BACKOFF, "{:?}", bench.now() - began);
 }
 
 #[test]

@@ -15,6 +15,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::ReplicaDriver;
 use super::fetch::complete_fetch;
 use super::partition::Partition;
+use crate::event::ConnId;
 use crate::partition_key::PartitionKey;
 use crate::quota::ClientQuota;
 use crate::request::Token;
@@ -186,6 +187,17 @@ impl ReplicaDriver<'_> {
         while let Some((at, token)) = self.replicas.fetches.deadlines.first().copied()
             && at <= now
         {
+            self.retry_fetch(token, true);
+        }
+    }
+
+    /// Answers the fetch of a follower that waits on a connection. A follower with new partitions asks for that by
+    /// sending another request.
+    pub(crate) fn interrupt_fetch(&mut self, conn: ConnId) {
+        let is_meant = |(token, wait): &(&Token, &FetchWait)| {
+            wait.replica.is_some() && self.env.conns.conn_of(**token) == Some(conn)
+        };
+        if let Some((&token, _)) = self.replicas.fetches.waits.iter().find(is_meant) {
             self.retry_fetch(token, true);
         }
     }

@@ -52,6 +52,10 @@ struct Fetcher {
     /// Number of the latest request, which identifies responses to earlier, abandoned requests.
     generation: u64,
     in_flight: bool,
+    /// True if a partition was added after the latest request, which may wait at the leader without it.
+    has_new_partition: bool,
+    /// Number of responses with errors of partitions since a partition was added.
+    refusals: u32,
     retry_at: Option<Mono>,
     /// Last known address of the leader.
     address: Option<(String, u16)>,
@@ -76,6 +80,7 @@ impl Fetchers {
         let fetcher = self.by_leader.entry(leader).or_default();
         fetcher.partitions.insert(key, State::Fetching);
         fetcher.changed.insert(key);
+        (fetcher.has_new_partition, fetcher.refusals) = (true, 0);
     }
 
     /// Checks a partition again before the next request, because its log or its leader epoch may have changed.
@@ -223,12 +228,16 @@ fn position(partition: &Partition, max_bytes: i32) -> FetchPosition {
 /// Maximum time until a throttled partition notices that its throttle was raised or removed.
 const THROTTLE_CHECK: Duration = Duration::from_millis(500);
 
+/// First pause of a partition after an error, in the profile `fast`. It doubles up to `replica.fetch.backoff.ms`.
+const FIRST_BACKOFF: Duration = Duration::from_millis(1);
+
 /// Time in addition to the maximum wait time within which a leader must answer.
 const FETCH_GRACE: Duration = Duration::from_secs(2);
 
 impl ReplicaDriver<'_> {
     /// Sends a fetch to each leader that has no pending one. Returns `true` if any was sent.
     pub(crate) fn run_fetchers(&mut self, epoch: Option<BrokerEpoch>) -> bool {
+        self.interrupt_fetches();
         let now = self.env.now.mono;
         let ready: Vec<NodeId> = self
             .replicas
@@ -245,6 +254,22 @@ impl ReplicaDriver<'_> {
             sent |= self.send_fetch(leader, epoch);
         }
         sent
+    }
+
+    /// Asks leaders to answer the fetches that wait without a new partition (profile `fast`). Otherwise, the first write
+    /// to a new topic or after a failover would take up to `replica.fetch.wait.max.ms`, as in Kafka.
+    fn interrupt_fetches(&mut self) {
+        for (leader, fetcher) in &mut self.replicas.fetchers.by_leader {
+            if std::mem::take(&mut fetcher.has_new_partition)
+                && fetcher.in_flight
+                && self.env.settings.hints
+                && let Some(endpoint) = self.quorum.image().broker(*leader).and_then(node_endpoint)
+            {
+                let timeout = self.env.settings.replica_fetch_wait + FETCH_GRACE;
+                let call = Call { tag: CallTag::InterruptFetch, body: CallBody::api_versions(), timeout };
+                self.env.call(Purpose::Replica(*leader), (&endpoint.host, endpoint.port), call);
+            }
+        }
     }
 
     /// Continues the partitions of a leader that the replication throttle no longer delays.
@@ -296,6 +321,9 @@ impl ReplicaDriver<'_> {
         // If there are more changes, the leader answers immediately, and the next request contains them.
         let wait =
             if fetcher.changed.is_empty() { self.env.settings.replica_fetch_wait } else { Duration::ZERO };
+        let until_resume =
+            fetcher.paused.first().filter(|_| self.env.settings.hints).map(|(at, _)| *at - now.mono);
+        let wait = until_resume.map_or(wait, |time| wait.min(time + Duration::from_millis(1)));
         request.max_wait_ms = i32::try_from(wait.as_millis()).unwrap_or(i32::MAX);
         request.min_bytes = 1;
         request.max_bytes = self.env.settings.replica_fetch_response_bytes;
@@ -351,6 +379,9 @@ impl ReplicaDriver<'_> {
         };
         let is_sessionless = response.session_id == 0;
         fetcher.is_session_refused = is_sessionless;
+        let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
+        fetcher.refusals =
+            fetcher.refusals.saturating_add(answers.any(|answer| !answer.error.is_ok()).into());
         self.copy(leader, response);
         // The partitions are removed only now, because they are needed to interpret the response.
         if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
@@ -372,8 +403,6 @@ impl ReplicaDriver<'_> {
     }
 
     fn copy_partition(&mut self, leader: NodeId, key: PartitionKey, answer: FetchPartitionResponse) {
-        let now = self.env.now;
-        let backoff = now.mono + self.env.settings.replica_fetch_backoff;
         let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(asked) = fetcher.in_session.get(&key).copied() else { return };
@@ -399,7 +428,12 @@ impl ReplicaDriver<'_> {
             fetcher.partitions.insert(key, State::Fenced);
             fetcher.changed.insert(key);
         } else {
-            fetcher.pause(key, backoff);
+            let longest = self.env.settings.replica_fetch_backoff;
+            // A new leader may learn of its partition a moment after its followers.
+            let early =
+                FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(fetcher.refusals.saturating_sub(1)));
+            let is_early = self.env.settings.hints && fetcher.refusals > 0;
+            fetcher.pause(key, self.env.now.mono + if is_early { early.min(longest) } else { longest });
         }
     }
 
