@@ -49,6 +49,8 @@ pub enum Item {
     Client(usize),
     /// A fault may be injected.
     Fault,
+    /// The process of all nodes, or one of its threads, stalls.
+    Stall,
     /// A node may join or leave the cluster, or get an empty disk.
     Reshape,
     /// A cut in the network ends.

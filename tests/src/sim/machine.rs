@@ -42,6 +42,8 @@ pub struct Machine {
     pub is_on: bool,
     /// Events that wait while the process is paused; `None` if it is not paused.
     pub paused: Option<VecDeque<Event>>,
+    /// True if the pause is a stall of the machine, and not a fault.
+    pub is_stalled: bool,
     /// Number of the disk operation in which the process is to die.
     pub dies_at: Option<u64>,
     /// Current fault of the disk.
@@ -74,6 +76,7 @@ impl Machine {
             life: 0,
             is_on: true,
             paused: None,
+            is_stalled: false,
             dies_at: None,
             disk_fault: None,
             is_stopping: false,

@@ -28,7 +28,8 @@ pub mod shape;
 pub mod share_groups;
 pub mod simulation;
 pub mod streams_groups;
-pub mod trace;
+pub mod supervisor;
+mod trace;
 pub mod transactions;
 pub mod truth;
 

@@ -303,6 +303,11 @@ impl Network {
         self.release(chance, agenda);
     }
 
+    /// Returns true if the direction from one machine to another is cut.
+    pub fn is_cut(&self, from: i32, to: i32) -> bool {
+        self.cuts.contains_key(&(from, to))
+    }
+
     /// Ends all cuts.
     pub fn heal_all(&mut self, chance: &mut Chance, agenda: &mut Agenda) {
         let open: BTreeSet<u64> = self.open_cuts.keys().copied().collect();

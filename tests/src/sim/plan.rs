@@ -152,6 +152,8 @@ pub struct Plan {
     pub starts_dynamic: bool,
     /// True if the quorum's leader is often cut off just after it has appended a change of the voters.
     pub interrupts_voter_changes: bool,
+    /// Duration in microseconds of the first phase, which has only stalls. `None` unless all nodes share one process.
+    pub calm: Option<u64>,
     /// Planted bug, if any.
     pub mutant: Option<Mutant>,
 }
@@ -226,6 +228,7 @@ impl Plan {
             shape: ShapePlan::draw(mode, chance),
             starts_dynamic: chance.percent(50),
             interrupts_voter_changes: chance.percent(50),
+            calm: (!uses_timeouts_only && chance.percent(35)).then(|| chance.between(2000, 8000) * MS),
             mutant,
         }
     }

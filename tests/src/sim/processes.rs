@@ -73,6 +73,7 @@ impl Simulation {
     pub(super) fn pause(&mut self, id: i32, span: u64) {
         if let Some(machine) = self.machines.get_mut(&id) {
             machine.paused.get_or_insert_default();
+            machine.is_stalled = false;
         }
         self.agenda.after(span, Item::Resume(id));
     }
@@ -100,7 +101,7 @@ impl Simulation {
         let end = if how == Death::Kill { end } else { End::Lossy };
         machine.disk_fault.take_if(|fault| *fault == DiskFault::Failing);
         machine.disk.crash(crash);
-        let is_silent = how == Death::Power && self.chance.percent(60);
+        let is_silent = how == Death::Power && self.chance.percent(60) && self.plan.calm.is_none();
         machine.is_on = !is_silent;
         self.clean_up_process(id, end, is_silent);
     }
@@ -306,6 +307,13 @@ impl Simulation {
 }
 
 impl Machine {
+    /// Returns true if the process is about to start for the first time, or runs without a fault. It may be stalled.
+    pub(super) fn has_no_fault(&self) -> bool {
+        let runs = self.node.is_some() && (self.paused.is_none() || self.is_stalled) && !self.is_stopping;
+        let is_new = self.life == 0 && !self.is_absent;
+        (runs || is_new) && self.disk_fault.is_none()
+    }
+
     /// Returns true if the process is running and no fault is about to end it.
     pub(super) fn runs_undisturbed(&self) -> bool {
         let is_hale = self.dies_at.is_none() && self.disk_fault.is_none();

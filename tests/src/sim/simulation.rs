@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 use super::Report;
 use super::agenda::{Agenda, Item, MS};
 use super::chance::Chance;
-use super::checks::Checks;
+use super::checks::{Calm, Checks};
 use super::clients::{
     Admin, Client, CommittedReader, Committer, Consumer, Context, Member, Operator, Producer,
     ReconcilingMember, ShareMember, StreamsMember, Transactor, VERSIONS,
@@ -34,6 +34,7 @@ pub struct Simulation {
     /// Machine that has lost data and may not have recovered yet.
     pub(super) has_lost: Option<i32>,
     pub(super) shape: Shape,
+    pub(super) calm: Calm,
     pub(super) phase: Phase,
     failure: Option<String>,
 }
@@ -41,6 +42,8 @@ pub struct Simulation {
 /// Phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
+    /// The machine stalls, but there are no faults.
+    Calm,
     /// Faults are injected.
     Chaos,
     /// All faults have ended. The cluster recovers from more than it guarantees to survive.
@@ -82,9 +85,13 @@ impl Simulation {
         for index in 0..clients.len() {
             agenda.at(chance.below(CLIENT_PERIOD), Item::Client(index));
         }
-        agenda.at(300 * MS + chance.below(plan.fault_interval), Item::Fault);
+        let faults_begin = plan.calm.unwrap_or(300 * MS);
+        if plan.calm.is_some() {
+            agenda.at(chance.below(200 * MS), Item::Stall);
+        }
+        agenda.at(faults_begin + chance.below(plan.fault_interval), Item::Fault);
         if plan.shape != ShapePlan::Fixed {
-            agenda.at(300 * MS, Item::Reshape);
+            agenda.at(faults_begin, Item::Reshape);
         }
         Self {
             shape: Shape::new(&machines),
@@ -97,7 +104,8 @@ impl Simulation {
             machines,
             clients,
             has_lost: None,
-            phase: Phase::Chaos,
+            calm: Calm::default(),
+            phase: Phase::Calm,
             failure: None,
         }
     }
@@ -105,7 +113,10 @@ impl Simulation {
     /// Runs to the end or the first failure, with at most `steps` events.
     pub fn run(mut self, steps: Option<u64>) -> Report {
         let steps = steps.unwrap_or(u64::MAX);
-        self.run_until(self.plan.chaos, steps);
+        let calm = self.plan.calm.unwrap_or(0);
+        self.run_calm_until(calm, steps);
+        self.phase = Phase::Chaos;
+        self.run_until(calm + self.plan.chaos, steps);
         if self.should_continue(steps) {
             self.phase = Phase::Recovery;
             self.heal_everything();
@@ -144,8 +155,21 @@ impl Simulation {
 
     fn run_until(&mut self, until: u64, steps: u64) {
         while self.agenda.now() < until && self.should_continue(steps) {
+            if self.plan.calm.is_some() {
+                self.announce_working_nodes();
+            }
             self.step(until);
         }
+    }
+
+    fn run_calm_until(&mut self, until: u64, steps: u64) {
+        while self.agenda.now() < until && self.should_continue(steps) {
+            self.run_until(until.min(self.agenda.now() + CLIENT_PERIOD), steps);
+            if let Some(what) = self.failover() {
+                self.fail(format!("I26: without a fault, {what}"));
+            }
+        }
+        self.machines.values_mut().for_each(|machine| machine.flush_max = self.plan.flush_max);
     }
 
     /// Waits until the cluster is healthy after faults beyond its guarantees, adopts the remaining records as
@@ -322,6 +346,7 @@ impl Simulation {
                     self.fault();
                 }
             }
+            Item::Stall => self.stall(),
             Item::Reshape => self.reshape(),
             Item::Heal(cut) => {
                 let at = self.agenda.now();
@@ -359,7 +384,7 @@ impl Simulation {
             checks: &mut self.checks,
             plan: &self.plan,
             shape: &self.shape,
-            is_busy: matches!(self.phase, Phase::Chaos | Phase::FaultFree),
+            is_busy: matches!(self.phase, Phase::Calm | Phase::Chaos | Phase::FaultFree),
             trace: &mut self.trace,
         };
         let Some(client) = self.clients.get_mut(index) else { return };

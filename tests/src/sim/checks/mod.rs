@@ -3,6 +3,7 @@
 //! `docs/architecture.md` lists the invariants with their codes. The checks look only at changes since the last event,
 //! so that an idle node costs almost nothing.
 
+mod calm;
 mod groups;
 mod image;
 mod quorum;
@@ -22,6 +23,7 @@ use super::plan::{Mode, Plan};
 use super::share_groups::SharedRecords;
 use super::transactions::CommittedTransactions;
 use super::truth::{CommittedLog, CommittedPartition, split};
+pub use calm::Calm;
 use quorum::QuorumMemo;
 pub use replicas::Leadership;
 use replicas::ReplicaMemo;
