@@ -32,6 +32,10 @@ const OLDER_RECORDS: [i64; 2] = [200, 10_000];
 /// Maximum number of bytes read per search.
 const OLDER_BYTES: usize = 4 << 20;
 
+/// Size up to which a follower caches what it appends. Its records are rarely read, and large ones are read quickly from
+/// the file.
+const CACHED_COPY_BYTES: usize = 64 << 10;
+
 impl Log {
     /// Appends a batch as the leader of the partition. Validates it, and assigns offsets, leader epoch and timestamps.
     ///
@@ -162,7 +166,13 @@ impl Log {
                 self.advance_start(start)?;
                 Ok(Appended { log_start: self.start, ..appended })
             }
-            _ => Ok(self.append_placed(batches, &incoming, now)?),
+            _ => {
+                let appended = self.append_placed(batches, &incoming, now);
+                if batches.len() > CACHED_COPY_BYTES {
+                    self.tail.clear();
+                }
+                Ok(appended?)
+            }
         }
     }
 

@@ -4,9 +4,12 @@
 //! that needs several reads, the buffer doubles as data arrives: memory is never reserved based on the length that the
 //! peer sent.
 
-use bytes::{Bytes, BytesMut};
+use bytes::buf::Limit;
+use bytes::{BufMut as _, Bytes, BytesMut};
 
 const LENGTH_BYTES: usize = 4;
+/// Size from which a part of a frame is worth a read of its own.
+const LARGE_BYTES: usize = 32 * 1024;
 
 /// Length prefix outside the valid range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -67,15 +70,29 @@ impl Assembler {
             } else {
                 self.grow(take);
                 self.body.extend_from_slice(&bytes[..take]);
-                if take == missing {
-                    whole(self.body.split().freeze());
-                    self.body = BytesMut::new();
-                    self.prefix_len = 0;
-                }
+                self.take_whole().into_iter().for_each(&mut whole);
             }
             bytes = &bytes[take..];
         }
         Ok(())
+    }
+
+    /// Returns room for the next bytes of a large frame. Reading into it saves a copy. [`Assembler::take_whole`] must follow.
+    pub(crate) fn room(&mut self) -> Option<Limit<&mut BytesMut>> {
+        let missing = self.length.saturating_sub(self.body.len());
+        if self.prefix_len < LENGTH_BYTES || missing.min(self.body.len()) < LARGE_BYTES {
+            return None;
+        }
+        self.grow(LARGE_BYTES);
+        Some((&mut self.body).limit(missing))
+    }
+
+    /// Returns the current frame if it is complete.
+    pub(crate) fn take_whole(&mut self) -> Option<Bytes> {
+        (self.prefix_len == LENGTH_BYTES && self.body.len() == self.length).then(|| {
+            self.prefix_len = 0;
+            std::mem::take(&mut self.body).freeze()
+        })
     }
 
     /// Returns the number of bytes received of an incomplete frame, or `None` between frames.
@@ -122,6 +139,32 @@ mod tests {
             assert_eq!(got, bodies, "cut every {step} bytes");
             assert_eq!(assembler.partial(), None);
         }
+    }
+
+    #[test]
+    fn room_for_a_large_frame_ends_with_the_frame() {
+        let body: Vec<u8> = (0..300_000_u32).map(|number| (number % 251) as u8).collect();
+        let bytes = framed(&[&body, b"next"]);
+        let (mut assembler, mut got, mut rest, mut direct) =
+            (Assembler::new(1 << 20), Vec::new(), &bytes[..], 0);
+        while !rest.is_empty() {
+            let count = match assembler.room() {
+                Some(mut room) => {
+                    let count = room.chunk_mut().len();
+                    room.put_slice(&rest[..count]);
+                    got.extend(assembler.take_whole());
+                    direct += count;
+                    count
+                }
+                None => {
+                    let count = rest.len().min(50_000);
+                    assembler.feed(&rest[..count], |frame| got.push(frame)).expect("lengths are valid");
+                    count
+                }
+            };
+            rest = &rest[count..];
+        }
+        assert!(got == [&body[..], b"next"] && direct > 200_000, "{direct}");
     }
 
     #[test]

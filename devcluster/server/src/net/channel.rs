@@ -10,7 +10,7 @@ use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::net::IpAddr;
 use std::os::fd::AsFd;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -18,7 +18,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_log::Piece;
 use kr_node::{ConnId, Event, LinkId};
-use tokio::io::{AsyncRead, Interest, ReadBuf};
+use tokio::io::{AsyncRead, AsyncReadExt as _, Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::Notify;
@@ -417,7 +417,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
                     }
                     Err(_) => break End::Lost,
                     // There may be more data, but other connections get their turn first.
-                    Ok(count) if count == hub.scratch.borrow().len() => tokio::task::yield_now().await,
+                    Ok(count) if count >= hub.scratch.borrow().len() => tokio::task::yield_now().await,
                     Ok(_) => {}
                 }
             }
@@ -435,13 +435,22 @@ fn read_some(
     channel: &Channel,
     hub: &Hub,
 ) -> Poll<io::Result<usize>> {
-    let mut scratch = hub.scratch.borrow_mut();
-    let mut buffer = ReadBuf::new(&mut scratch);
-    ready!(Pin::new(read).poll_read(cx, &mut buffer))?;
-    let count = buffer.filled().len();
     let before = frames.partial();
-    let invalid = |cause| io::Error::new(io::ErrorKind::InvalidData, cause);
-    if count == 0 || !channel.receive(buffer.filled(), frames, hub).map_err(invalid)? {
+    let is_plain = channel.login.get().is_none() && matches!(*channel.transport.borrow(), Transport::Plain);
+    let count = if let Some(mut room) = frames.room().filter(|_| is_plain) {
+        let count = ready!(pin!(read.read_buf(&mut room)).poll(cx))?;
+        frames.take_whole().into_iter().for_each(|frame| channel.received(frame, hub));
+        count
+    } else {
+        let mut scratch = hub.scratch.borrow_mut();
+        let mut buffer = ReadBuf::new(&mut scratch);
+        ready!(Pin::new(read).poll_read(cx, &mut buffer))?;
+        let invalid = |cause| io::Error::new(io::ErrorKind::InvalidData, cause);
+        let is_open =
+            !buffer.filled().is_empty() && channel.receive(buffer.filled(), frames, hub).map_err(invalid)?;
+        if is_open { buffer.filled().len() } else { 0 }
+    };
+    if count == 0 {
         return Poll::Ready(Ok(0));
     }
     let now = hub.seconds.get();
