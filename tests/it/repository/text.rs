@@ -9,13 +9,14 @@ use crate::tree;
 const DIRECT: [&str; 2] = ["read_to_string(", "read_line("];
 
 /// Files that may use these functions, with the reason.
-const ALLOWED: [(&str, &str); 10] = [
+const ALLOWED: [(&str, &str); 11] = [
     ("cli/src/commands/dev/detach.rs", "messages from a supervisor"),
     ("cli/src/commands/migrate/evidence.rs", "/proc/mounts"),
     ("cli/src/complete/cache.rs", "a cache"),
     ("cli/src/config/project.rs", "the register of trusted files"),
     ("cli/src/signals.rs", "/proc/self/status"),
     ("devcluster/cluster/src/cluster/control.rs", "messages from a supervisor"),
+    ("devcluster/cluster/src/os/heap.rs", "/proc/self/smaps"),
     ("devcluster/cluster/src/os/holder.rs", "/proc"),
     ("tests/", "tests"),
     ("lib/text/src/", "the reader itself"),
