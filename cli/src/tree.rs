@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
+use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
-use crate::args::GLOBAL;
+use crate::args::{GLOBAL, GlobalArgs};
 use crate::commands::{Cli, dev};
 use crate::output::options::{HEADING as OUTPUT, ViewArgs, with_metrics};
 use crate::output::{metrics, watch_option};
@@ -27,11 +27,17 @@ const VERSION: [&str; 2] = ["--version", "-V"];
 /// Returns clap's errors, which include requests for help and the version.
 pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     static IS_FIRST: AtomicBool = AtomicBool::new(true);
+    // Building all commands would take a fifth of the time that a dev cluster needs to start. Errors and help need them.
+    if let Some(Ok(parsed)) =
+        only_dev_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
+    {
+        return Ok(parsed);
+    }
     let mut tree = match words {
         [_, word] if VERSION.iter().any(|name| word == name) => {
             Command::new("kr").version(env!("CARGO_PKG_VERSION"))
         }
-        _ => for_line(words),
+        _ => for_line(Cli::command(), words),
     };
     let parsed = parse_with(&mut tree, words);
     // Dropping the tree takes as long as building it, and most processes parse only one line.
@@ -41,12 +47,21 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     parsed
 }
 
+/// Returns a root with one command, if the line begins with `kr dev` and a verb.
+fn only_dev_command(words: &[OsString]) -> Option<Command> {
+    let verb = words.get(2).filter(|_| words[1] == "dev")?;
+    let verb = dev::DevCommand::augment_subcommands(Command::new("dev")).find_subcommand(verb)?.clone();
+    Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(Command::new("dev").subcommand(verb)))
+}
+
+fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
+    let matches = tree.try_get_matches_from_mut(words)?;
+    Ok((Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?, matches))
+}
+
 fn parse_with(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    let wrong = match tree.try_get_matches_from_mut(words) {
-        Ok(matches) => {
-            let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
-            return Ok((cli, matches));
-        }
+    let wrong = match parse_exactly(tree, words) {
+        Ok(parsed) => return Ok(parsed),
         Err(error) => error,
     };
     let is_short = matches!(
@@ -76,12 +91,12 @@ fn with_list(root: &Command, words: &[OsString]) -> Option<Vec<OsString>> {
 }
 
 /// Returns the tree for one command line. To save time, only the commands that the line names get the common options.
-fn for_line(words: &[OsString]) -> Command {
+fn for_line(root: Command, words: &[OsString]) -> Command {
     let is_named = |command: &Command| {
         let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
         names.any(|name| words.iter().any(|word| word == name))
     };
-    let root = with_other_names_of_context(Cli::command());
+    let root = with_other_names_of_context(root);
     let globals = global_options(&root);
     let root = root.mut_subcommands(|inner| {
         if !is_named(&inner) {
