@@ -5,6 +5,7 @@
 //! target/release/kr-bench [--only start,latency] [--quick] [--gate] [--apache SCRIPT --apache-version 4.4.0]
 //! target/release/kr-bench --only commands [--kafka-topics "SCRIPT tool 4.4.0 kafka-topics"]
 //! target/release/kr-bench --only decoding --python PYTHON_WITH_CONFLUENT_KAFKA
+//! go build -C tests/bench/go -o ../../../target/peer && target/release/kr-bench --only peer --peer target/peer
 //! target/release/kr-bench --baseline OLDER_KR --runs 5
 //! ```
 //! All clusters get the same load from the same client (`kr-client`), one after the other, on the same disk. `SCRIPT`
@@ -20,6 +21,7 @@ mod footprint;
 mod latency;
 mod options;
 mod partitions;
+mod peer;
 mod percentile;
 mod rebalance;
 mod silence;
@@ -82,6 +84,12 @@ async fn measure(
             table.add(system.name(), figure);
         }
     };
+    if let Some(client) = &options.peer {
+        note(peer::measure(system, client, options).await?);
+    }
+    if matches!(system, System::Kfake { .. }) {
+        return Ok(());
+    }
     if options.wants(Part::Footprint) {
         note(footprint::measure(system, options).await?);
     }

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 pub const USAGE: &str = "\
 usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fast|real] [--kr PATH] [--dir DIR]
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
-                [--baseline PATH] [--runs N] [--python PATH]
+                [--baseline PATH] [--runs N] [--python PATH] [--peer GO_PROGRAM]
 parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding,
-footprint and snapshot, which only run when they are named";
+footprint, snapshot and peer, which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,11 +38,13 @@ pub enum Part {
     Footprint,
     /// Saving a snapshot, and starting from it.
     Snapshot,
+    /// Start, writes and many partitions with franz-go, compared with kfake.
+    Peer,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 12] = [
+    const ALL: [(&'static str, Self); 13] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -55,6 +57,7 @@ impl Part {
         ("decoding", Self::Decoding),
         ("footprint", Self::Footprint),
         ("snapshot", Self::Snapshot),
+        ("peer", Self::Peer),
     ];
 }
 
@@ -77,6 +80,11 @@ pub enum System {
         /// Version of Apache Kafka.
         version: String,
     },
+    /// kfake, the fake cluster of franz-go.
+    Kfake {
+        /// Path of the program that is built from `tests/bench/go`.
+        program: PathBuf,
+    },
 }
 
 impl System {
@@ -85,6 +93,7 @@ impl System {
         match self {
             Self::Kr { name, .. } => name,
             Self::Apache { .. } => "Apache Kafka",
+            Self::Kfake { .. } => "kfake",
         }
     }
 }
@@ -110,6 +119,8 @@ pub struct Options {
     pub kafka_topics: Option<String>,
     /// Path of a Python that has `confluent-kafka[avro]`.
     pub python: Option<String>,
+    /// Path of the program that is built from `tests/bench/go`.
+    pub peer: Option<PathBuf>,
     only: Vec<Part>,
 }
 
@@ -126,16 +137,8 @@ impl Options {
             kcat: is_on_path("kcat").then(|| "kcat".to_owned()),
             kafka_topics: None,
             python: None,
-            only: Part::ALL
-                .map(|(_, part)| part)
-                .into_iter()
-                .filter(|part| {
-                    !matches!(
-                        part,
-                        Part::Commands | Part::Decoding | Part::Compaction | Part::Footprint | Part::Snapshot
-                    )
-                })
-                .collect(),
+            peer: None,
+            only: parts("start,memory,latency,throughput,silence,rebalance,partitions")?,
         };
         let (mut kr, mut profile, mut without_kr) = (sibling_program("kr"), "fast".to_owned(), false);
         let (mut baseline, mut script, mut version) = (None, None, None);
@@ -156,6 +159,7 @@ impl Options {
                 "--dir" => options.dir = value()?.into(),
                 "--kcat" => options.kcat = Some(value()?),
                 "--python" => options.python = Some(value()?),
+                "--peer" => options.peer = Some(value()?.into()),
                 "--kafka-topics" => options.kafka_topics = Some(value()?),
                 "--apache" => script = Some(PathBuf::from(value()?)),
                 "--apache-version" => version = Some(value()?),
@@ -170,6 +174,11 @@ impl Options {
             (Some(script), Some(version)) => options.systems.push(System::Apache { script, version }),
             (None, None) => {}
             _ => return Err("--apache and --apache-version go together".to_owned()),
+        }
+        match (&options.peer, options.wants(Part::Peer)) {
+            (Some(program), true) => options.systems.push(System::Kfake { program: program.clone() }),
+            (None, false) => {}
+            _ => return Err("--peer and the part peer go together".to_owned()),
         }
         Ok(options)
     }

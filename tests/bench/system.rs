@@ -4,7 +4,7 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -41,9 +41,14 @@ impl Running {
     /// Starts a cluster in an empty directory and returns as soon as its processes run.
     ///
     /// The time that Apache Kafka needs to format its directories is not counted.
-    pub async fn start(system: &System, dir: &std::path::Path) -> Result<Self, String> {
+    pub async fn start(system: &System, dir: &Path) -> Result<Self, String> {
+        Self::start_at(system, dir, Ports::find()?).await
+    }
+
+    /// Like [`Running::start`], on these ports.
+    pub async fn start_at(system: &System, dir: &Path, ports: Ports) -> Result<Self, String> {
         let home = TempDir::with_prefix_in("kr-bench-", dir).map_err(|error| error.to_string())?;
-        let port = free_ports()?;
+        let port = ports.0;
         let mut command = match system {
             System::Kr { program, profile, .. } => {
                 let mut command = Command::new(program);
@@ -54,6 +59,11 @@ impl Running {
             System::Apache { script, version } => {
                 let mut command = Command::new(script);
                 command.args(["up", version, NAME, "-p", &port.to_string()]);
+                command
+            }
+            System::Kfake { program } => {
+                let mut command = Command::new(program);
+                command.args(["serve", &port.to_string()]);
                 command
             }
         };
@@ -73,10 +83,8 @@ impl Running {
             }
             began = Instant::now();
         }
-        let host = if matches!(system, System::Kr { .. }) { "127.0.0.1" } else { "localhost" };
-        let addresses: Vec<String> = (port..port + NODES).map(|port| format!("{host}:{port}")).collect();
         let stdout = BufReader::new(stdout).lines();
-        Ok(Self { bootstrap: addresses.join(","), began, system: system.clone(), child, stdout, home })
+        Ok(Self { bootstrap: ports.bootstrap(system), began, system: system.clone(), child, stdout, home })
     }
 
     /// Waits until the cluster reports that it is ready. Returns the time since its start.
@@ -96,7 +104,9 @@ impl Running {
     /// Resident memory of its processes together, in megabytes.
     pub fn memory(&self) -> Result<f64, String> {
         let pids = match &self.system {
-            System::Kr { .. } => vec![self.child.id().ok_or("it has ended")?.to_string()],
+            System::Kr { .. } | System::Kfake { .. } => {
+                vec![self.child.id().ok_or("it has ended")?.to_string()]
+            }
             System::Apache { .. } => {
                 let pid = |node: u16| {
                     let file = self.home.path().join("ak").join(NAME).join(format!("b{node}/pid"));
@@ -113,6 +123,7 @@ impl Running {
         let words = match &self.system {
             System::Kr { .. } => vec!["dev", "down", "--name", NAME],
             System::Apache { .. } => vec!["down", NAME],
+            System::Kfake { .. } => return drop(self.child.kill().await),
         };
         let timeout = Duration::from_secs(60);
         if let Err(what) = self.run(&words).await {
@@ -124,7 +135,7 @@ impl Running {
     /// Runs a command of the system, which must succeed.
     pub async fn run(&self, words: &[&str]) -> Result<(), String> {
         let program: &PathBuf = match &self.system {
-            System::Kr { program, .. } => program,
+            System::Kr { program, .. } | System::Kfake { program } => program,
             System::Apache { script, .. } => script,
         };
         let mut command = Command::new(program);
@@ -143,6 +154,7 @@ impl InjectFault for Running {
         match &self.system {
             System::Kr { .. } => self.run(&["dev", action.verb(), "--name", NAME, &node.to_string()]).await,
             System::Apache { .. } => self.run(&[action.verb(), NAME, &format!("b{node}")]).await,
+            System::Kfake { .. } => Err("kfake has no faults".to_owned()),
         }
     }
 }
@@ -180,11 +192,23 @@ fn kilobytes(status: &str, name: &str) -> Option<f64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// Returns the first of several consecutive free ports.
-fn free_ports() -> Result<u16, String> {
-    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
-    let mut bases = (23092..30000).step_by(100);
-    // Apache Kafka's controllers listen 1000 above.
-    let found = bases.find(|base| (0..=NODES).all(|at| is_free(base + at) && is_free(base + 1000 + at)));
-    found.ok_or_else(|| "no ports are free".to_owned())
+/// Consecutive ports for the brokers, given by the first one.
+#[derive(Clone, Copy)]
+pub struct Ports(u16);
+
+impl Ports {
+    /// Returns ports that are free.
+    pub fn find() -> Result<Self, String> {
+        let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
+        let mut bases = (23092..30000).step_by(100);
+        // Apache Kafka's controllers listen 1000 above.
+        let found = bases.find(|base| (0..=NODES).all(|at| is_free(base + at) && is_free(base + 1000 + at)));
+        found.map(Self).ok_or_else(|| "no ports are free".to_owned())
+    }
+
+    /// Returns the addresses for clients.
+    pub fn bootstrap(self, system: &System) -> String {
+        let host = if matches!(system, System::Apache { .. }) { "localhost" } else { "127.0.0.1" };
+        (self.0..self.0 + NODES).map(|port| format!("{host}:{port}")).collect::<Vec<_>>().join(",")
+    }
 }
