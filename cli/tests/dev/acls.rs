@@ -21,6 +21,21 @@ fn open_cluster_warns_that_acls_are_not_enforced() {
 }
 
 #[test]
+fn each_guess_of_a_prefix_is_reported() {
+    let user = User::new();
+    up(&user, &[LEARN]);
+    user.done(&["topic", "create", "tenant-10234.orders"]);
+    user.done(&["dev", "acls", "--reset"]);
+    user.produce_with(&["tenant-10234.orders", "--transactional-id", "pay-tx-0"], 0..1);
+    let output = user.kr(&["dev", "acls", "-o", "name"]);
+    let (acls, messages) = (text(&output.stdout), text(&output.stderr));
+    assert!(acls.contains("/literal/tenant-10234.orders/") && acls.contains("/prefixed/pay-tx-/"), "{acls}");
+    assert!(messages.contains("starts with \"pay-tx-\"; it used \"pay-tx-0\""), "{messages}");
+    assert!(messages.contains("no prefix for topic \"tenant-10234.orders\""), "{messages}");
+    assert!(user.kr(&["dev", "acls", "--exact"]).stderr.is_empty());
+}
+
+#[test]
 fn learned_acls_allow_the_same_work_and_nothing_else() {
     let user = User::new();
     up(&user, &[LEARN]);

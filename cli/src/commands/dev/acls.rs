@@ -3,7 +3,9 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use kr_kafka::acl::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, for_next_run, minimized};
+use kr_kafka::acl::{
+    LEARNED_FILE, LEARNING_AUTHORIZER, NextRun, SimilarNames, decode_accesses, for_next_run, minimized,
+};
 use kr_ops::acl::principal;
 
 use super::clusters::{WhichArgs, existing};
@@ -17,6 +19,9 @@ Examples:
   kr dev acls --reset
 
 Start the cluster with --learn-acls, and run your application first. `kr acl add --file acls.json` adds the ACLs to a cluster.";
+
+/// Maximum number of names in a message.
+const SHOWN_NAMES: usize = 5;
 
 /// Arguments of `kr dev acls`.
 #[derive(Debug, Args)]
@@ -64,13 +69,50 @@ pub fn run(args: &AclsArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     let wanted: Vec<String> = args.principals.iter().map(|name| principal(name)).collect();
     accesses.retain(|access| wanted.is_empty() || wanted.contains(&access.principal));
-    let acls = minimized(if args.exact { accesses } else { for_next_run(accesses) });
-    if let Some(acl) = acls.iter().find(|acl| acl.has_wildcard_name()) {
-        context.warn(&format!(
-            "warning: '{acl}' applies to all names, because a generated name has no fixed prefix"
+    let acls = if args.exact {
+        minimized(accesses)
+    } else {
+        let next = for_next_run(accesses);
+        report_guesses(&next, context);
+        next.acls
+    };
+    context.show(&Report::of(acls.iter().map(|acl| LearnedAcl::from(AclRow::of(acl))).collect()))
+}
+
+/// Warns of each ACL that allows more than was seen, and names the literal ACLs that may not fit the next run.
+fn report_guesses(next: &NextRun, context: &mut Context) {
+    for similar in &next.widened {
+        let SimilarNames { principal, resource_type, prefix, .. } = similar;
+        let scope = match prefix.as_str() {
+            "" => format!("all names of the type {resource_type}"),
+            prefix => format!("every {resource_type} that starts with \"{prefix}\""),
+        };
+        context
+            .warn(&format!("warning: the ACLs of {principal} apply to {scope}; it used {}", listed(similar)));
+    }
+    for acl in &next.added {
+        context.warn(&format!("warning: '{acl}' was not used, but Kafka Streams needs it later"));
+    }
+    if !next.widened.is_empty() || !next.added.is_empty() {
+        context.note("to allow only what was used, add --exact");
+    }
+    for similar in &next.kept {
+        let SimilarNames { principal, resource_type, .. } = similar;
+        context.note(&format!(
+            "{principal} gets no prefix for {resource_type} {}; add one if the next run uses other names",
+            listed(similar)
         ));
     }
-    context.show(&Report::of(acls.iter().map(|acl| LearnedAcl::from(AclRow::of(acl))).collect()))
+}
+
+/// Returns the first names in quotes, and the number of the others.
+fn listed(similar: &SimilarNames) -> String {
+    let shown = similar.names.iter().take(SHOWN_NAMES).map(|name| format!("\"{name}\""));
+    let shown = shown.collect::<Vec<_>>().join(", ");
+    match similar.names.len().saturating_sub(SHOWN_NAMES) {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
 }
 
 /// Treats a missing file as empty: a node creates it with the first access.

@@ -4,11 +4,13 @@ mod host;
 mod index;
 mod learn;
 mod mistakes;
+mod next_run;
 mod types;
 
 pub use host::address_in_acls;
 pub use index::{AclIndex, AclQuestion, AclVerdict, preceding_check};
-pub use learn::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, encode_access, for_next_run, minimized};
+pub use learn::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, encode_access, minimized};
+pub use next_run::{NextRun, SimilarNames, for_next_run};
 pub use types::{
     Acl, AclOperation, CLUSTER_NAME, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType,
 };
