@@ -15,6 +15,9 @@ const REPEAT_AFTER: Duration = Duration::from_secs(60);
 /// Maximum number of lines to remember.
 const MAX_LINES: usize = 256;
 
+/// Cause of a login with an unknown name. The name is left out, because a client may have swapped it with its password.
+pub(crate) const UNKNOWN_USER: &str = "unknown user (the name is not shown, because it may be a password)";
+
 /// Connection that is closed after a delay, which slows down clients that guess passwords or retry in a loop.
 pub(crate) struct DelayedClose {
     pub(crate) at: Mono,

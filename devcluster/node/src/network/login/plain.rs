@@ -6,7 +6,7 @@
 
 use kr_kafka::scram::is_same_secret;
 
-use super::failures::quoted;
+use super::failures::{UNKNOWN_USER, quoted};
 use super::sasl::{Identity, LoginInputs, Rejection, Step, check_authorization_id};
 use crate::access::principal::Principal;
 
@@ -23,13 +23,12 @@ pub(super) fn check(message: &str, inputs: &LoginInputs<'_>) -> Result<Step, Rej
             return Err(Rejection::because(format!("the {name} is empty")).with_message(message));
         }
     }
-    let invalid = |cause: &str| {
-        Rejection::because(format!("{cause} {}", quoted(user)))
-            .with_message("Authentication failed: Invalid username or password")
+    let invalid = |cause: String| {
+        Rejection::because(cause).with_message("Authentication failed: Invalid username or password")
     };
-    let expected = inputs.settings.passwords.get(user).ok_or_else(|| invalid("unknown user"))?;
+    let expected = inputs.settings.passwords.get(user).ok_or_else(|| invalid(UNKNOWN_USER.to_owned()))?;
     if !is_same_secret(expected.as_bytes(), password.as_bytes()) {
-        return Err(invalid("wrong password for user"));
+        return Err(invalid(format!("wrong password for user {}", quoted(user))));
     }
     check_authorization_id(authorization_id, user)?;
     Ok(Step::Done(Vec::new(), Identity { principal: Principal::user(user), expires_ms: None }))

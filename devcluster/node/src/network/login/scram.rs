@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use kr_kafka::scram::{Hash, token_hmac};
 use kr_wire::metadata_records::{MetadataRecord, UserScramCredentialRecord};
 
-use super::failures::quoted;
+use super::failures::{UNKNOWN_USER, quoted};
 use super::sasl::{
     Exchange, Identity, LoginInputs, Rejection, ScramChallenge, Step, check_authorization_id, decode_name,
     split_gs2_header,
@@ -85,7 +85,7 @@ fn user_credential(hash: Hash, user: &str, inputs: &LoginInputs<'_>) -> Found {
             Some(other) => {
                 format!("user {} has a password only for {}", quoted(user), other.mechanism().name())
             }
-            None => format!("unknown user {}", quoted(user)),
+            None => UNKNOWN_USER.to_owned(),
         }));
     };
     Ok((credential.clone(), Identity { principal: Principal::user(user), expires_ms: None }))
@@ -95,10 +95,11 @@ fn token_credential(hash: Hash, id: &str, inputs: &LoginInputs<'_>) -> Found {
     let Some(secret) = &inputs.settings.token_secret else {
         return Err(Rejection::because("delegation tokens need delegation.token.secret.key"));
     };
-    let rejected = |state: &str| Rejection::because(format!("delegation token {} {state}", quoted(id)));
-    let token = inputs.image.tokens().get(id).ok_or_else(|| rejected("does not exist"))?;
+    // An unknown id may be the HMAC.
+    let token =
+        inputs.image.tokens().get(id).ok_or_else(|| Rejection::because("unknown delegation token"))?;
     if token.expiration_timestamp <= inputs.wall_ms {
-        return Err(rejected("has expired"));
+        return Err(Rejection::because(format!("delegation token {} has expired", quoted(id))));
     }
     let owner = token.owner.split_once(':').map_or(token.owner.as_str(), |(_, name)| name);
     let identity =

@@ -16,6 +16,7 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use serde_json::{Value, json};
 
+use super::failures::UNKNOWN_USER;
 use super::sasl::{Exchange, Identity, LoginInputs, Rejection, Step};
 use super::{advance, scram_records};
 use crate::config::listeners::Listeners;
@@ -135,7 +136,7 @@ fn plain_accepts_only_the_password_of_the_user() {
         ("alice\0alice\0geheim", "User:alice"),
         ("admin\0alice\0geheim", "the authorization id differs from the user name"),
         ("\0alice\0geheim2", "wrong password for user \"alice\""),
-        ("\0bob\n\0geheim", "unknown user \"bob\\n\""),
+        ("\0geheim\0alice", UNKNOWN_USER),
         ("\0alice\0", "the password is empty"),
         ("\0alice\0geheim\0", "the message is not valid for PLAIN"),
     ] {
@@ -151,7 +152,8 @@ fn scram_accepts_users_and_delegation_tokens() {
         ("n=a=2Cb=3Dc,r=x", PASSWORD, "User:a,b=c"),
         ("n=a=2Cb=3Dc,r=x", "other", "wrong password for user \"a,b=c\""),
         ("n=a=b,r=x", PASSWORD, "the first message is not valid for SCRAM"),
-        ("n=valid,r=x", &hmac("valid"), "unknown user \"valid\""),
+        ("n=valid,r=x", &hmac("valid"), UNKNOWN_USER),
+        ("n=aG1hYw,r=x,tokenauth=true", "valid", "unknown delegation token"),
         ("n=valid,r=x,tokenauth=true", &hmac("valid"), "User:owner"),
         ("n=valid,r=x,tokenauth=true", &hmac("old"), "wrong HMAC for a delegation token of user \"owner\""),
         ("n=old,r=x,tokenauth=true", &hmac("old"), "delegation token \"old\" has expired"),
