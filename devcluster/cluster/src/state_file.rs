@@ -69,9 +69,9 @@ pub struct State {
     /// Address for clients that do not connect through 127.0.0.1 or ::1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advertise: Option<AdvertisedAddress>,
-    /// Advertised port of each broker, once brokers were added or removed in this run. Their positions have then changed.
+    /// Position of each broker, once brokers were added or removed in this run. Advertised ports follow from it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) advertised_ports: BTreeMap<i32, u16>,
+    pub(crate) broker_positions: BTreeMap<i32, u16>,
     /// Mode of `--secure`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure: Option<SecureMode>,
@@ -173,7 +173,7 @@ impl State {
             pid: None,
             listen: None,
             advertise: None,
-            advertised_ports: BTreeMap::new(),
+            broker_positions: BTreeMap::new(),
             secure: None,
             wrong_certificate: None,
             token_port: None,
@@ -248,19 +248,23 @@ impl State {
     /// Returns host and port that a broker advertises to clients on other machines, if the user chose an address.
     pub(crate) fn advertised(&self, node: i32) -> Option<(String, u16)> {
         let advertise = self.advertise.as_ref()?;
-        let (index, broker) = (0_u16..).zip(self.brokers()).find(|(_, broker)| broker.id == node)?;
-        let port = advertise.port.map_or(broker.broker_port, |first| first.saturating_add(index));
-        Some((advertise.host.clone(), self.advertised_ports.get(&node).copied().unwrap_or(port)))
+        let bound = self.brokers().find(|broker| broker.id == node)?.broker_port;
+        let port = advertise.port.map_or(bound, |first| first.saturating_add(self.broker_position(node)));
+        Some((advertise.host.clone(), port))
     }
 
-    /// Returns the state with one more node. A broker advertises the first port that no other broker does.
+    /// Returns the position of a broker among all brokers, from 0. It does not change while the cluster runs.
+    pub fn broker_position(&self, node: i32) -> u16 {
+        let by_id = || self.brokers().take_while(|broker| broker.id != node).count() as u16;
+        self.broker_positions.get(&node).copied().unwrap_or_else(by_id)
+    }
+
+    /// Returns the state with one more node. A broker gets the first position that no other broker has.
     pub(crate) fn with_node(&self, node: NodeState) -> Self {
-        let mut state = self.with_fixed_advertised_ports();
-        let first = self.advertise.as_ref().and_then(|advertise| advertise.port);
-        let is_free = |port: &u16| state.advertised_ports.values().all(|used| used != port);
-        let port =
-            first.filter(|_| node.roles.is_broker()).and_then(|first| (first..=u16::MAX).find(is_free));
-        state.advertised_ports.extend(port.map(|port| (node.id, port)));
+        let mut state = self.with_fixed_positions();
+        let is_free = |position: &u16| state.broker_positions.values().all(|used| used != position);
+        let position = (0..u16::MAX).find(is_free).filter(|_| node.roles.is_broker());
+        state.broker_positions.extend(position.map(|position| (node.id, position)));
         state.nodes.push(node);
         state.nodes.order_by_key(|node| node.id);
         state
@@ -268,18 +272,16 @@ impl State {
 
     /// Returns the state without a node and its properties.
     pub(crate) fn without_node(&self, id: i32) -> Self {
-        let mut state = self.with_fixed_advertised_ports();
+        let mut state = self.with_fixed_positions();
         state.nodes.retain(|node| node.id != id);
         state.node_properties.remove(&id);
-        state.advertised_ports.remove(&id);
+        state.broker_positions.remove(&id);
         state
     }
 
-    fn with_fixed_advertised_ports(&self) -> Self {
-        let has_ports = self.advertise.as_ref().is_some_and(|advertise| advertise.port.is_some());
-        let port =
-            |broker: &NodeState| Some((broker.id, self.advertised(broker.id).filter(|_| has_ports)?.1));
-        Self { advertised_ports: self.brokers().filter_map(port).collect_map(), ..self.clone() }
+    fn with_fixed_positions(&self) -> Self {
+        let positions = self.brokers().map(|broker| (broker.id, self.broker_position(broker.id)));
+        Self { broker_positions: positions.collect_map(), ..self.clone() }
     }
 
     /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there

@@ -117,6 +117,8 @@ pub struct NodeConfig {
     pub advertised: Option<(String, u16)>,
     /// Port of the first broker listener, if the node is a broker.
     pub broker_port: u16,
+    /// Position among the brokers, from 0. It is added to an advertised port whose listener has no fixed port.
+    pub broker_position: u16,
     /// Ports of the other broker listeners, by name. The default is the port in `listeners`.
     pub listener_ports: BTreeMap<String, u16>,
     /// Port of the controller listener, if the node is a controller.
@@ -167,6 +169,7 @@ impl NodeConfig {
             host: "127.0.0.1".to_owned(),
             advertised: None,
             broker_port: 0,
+            broker_position: 0,
             listener_ports: BTreeMap::new(),
             controller_port: 0,
             voters: Vec::new(),
@@ -218,9 +221,9 @@ impl NodeConfig {
         let mut listeners = Listeners::read(properties)?;
         for (index, listener) in listeners.brokers.iter_mut().enumerate() {
             let other = self.listener_ports.get(&listener.name).copied().unwrap_or(listener.port);
-            listener.bind(if index == 0 { self.broker_port } else { other });
+            listener.bind(if index == 0 { self.broker_port } else { other }, self.broker_position);
         }
-        listeners.controller.bind(self.controller_port);
+        listeners.controller.bind(self.controller_port, 0);
         Ok(listeners)
     }
 
@@ -377,7 +380,6 @@ settings! {
         controlled_shutdown: bool = bool("controlled.shutdown.enable", true),
         snapshot_interval: Duration = ms("metadata.log.max.snapshot.interval.ms", 3_600_000),
         metadata_segment_age: Duration = ms("metadata.log.segment.ms", 604_800_000),
-        metadata_retention: Duration = ms("metadata.max.retention.ms", 604_800_000),
         registration_timeout: Duration = ms("initial.broker.registration.timeout.ms", 60_000),
         failed_login_delay: Duration = ms("connection.failed.authentication.delay.ms", 100),
     }
@@ -395,7 +397,7 @@ settings! {
         /// `replication.quota.window.*`
         replication_quota_window: Window = p.window("replication.quota.window")?,
         /// `replica.selector.class`: true if consumers are directed to a replica in their rack
-        rack_aware_fetch: bool = p.map.get("replica.selector.class").is_some_and(|class| class == RACK_AWARE),
+        rack_aware_fetch: bool = p.map.get("replica.selector.class").is_some_and(|class| class.trim() == RACK_AWARE),
         /// `max.incremental.fetch.session.cache.slots`
         fetch_sessions: usize = p.int("max.incremental.fetch.session.cache.slots", 1000)?.max(0) as usize,
         /// `transaction.*` and `transactional.id.expiration.ms` of the transaction coordinator
@@ -415,7 +417,9 @@ settings! {
         metadata_segment_bytes: u32 =
             u32::try_from(p.long("metadata.log.segment.bytes", 1_073_741_824)?).unwrap_or(u32::MAX),
         /// `metadata.max.retention.bytes`
-        metadata_retention_bytes: u64 = p.long("metadata.max.retention.bytes", 104_857_600)? as u64,
+        metadata_retention_bytes: u64 = p.limit("metadata.max.retention.bytes", 104_857_600)?,
+        /// `metadata.max.retention.ms`
+        metadata_retention: Duration = Duration::from_millis(p.limit("metadata.max.retention.ms", 604_800_000)?),
         /// `group.*`, `offset.*` and `offsets.*` of the group coordinator
         groups: GroupConfig = GroupConfig {
             #[cfg(feature = "mutants")]
@@ -498,6 +502,11 @@ impl Properties<'_> {
         Ok(value)
     }
 
+    /// Reads a limit that a negative number turns off.
+    fn limit(&self, name: &str, default: i64) -> Result<u64, BadProperty> {
+        Ok(u64::try_from(self.read(name, default, "a number")?).unwrap_or(u64::MAX))
+    }
+
     fn transactions(&self) -> Result<TxnConfig, BadProperty> {
         Ok(TxnConfig {
             max_timeout: self.ms("transaction.max.timeout.ms", 900_000)?,
@@ -514,7 +523,9 @@ impl Properties<'_> {
         Ok(ShareStateConfig {
             updates_per_snapshot: self.int("share.coordinator.snapshot.update.records.per.snapshot", 500)?,
             write_timeout: self.ms("share.coordinator.write.timeout.ms", 5000)?,
-            ..ShareStateConfig::default()
+            cold_snapshot_interval: self
+                .ms("share.coordinator.cold.partition.snapshot.interval.ms", 300_000)?,
+            prune_interval: self.ms("share.coordinator.state.topic.prune.interval.ms", 300_000)?,
         })
     }
 
@@ -526,6 +537,11 @@ impl Properties<'_> {
     }
 
     fn bool(&self, name: &str, default: bool) -> Result<bool, BadProperty> {
-        self.read(name, default, "true or false")
+        let Some(value) = self.map.get(name) else { return Ok(default) };
+        value.trim().to_ascii_lowercase().parse().map_err(|_| BadProperty {
+            name: name.to_owned(),
+            value: value.clone(),
+            expected: "true or false",
+        })
     }
 }

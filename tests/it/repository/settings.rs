@@ -50,7 +50,8 @@ fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
 
 #[test]
 fn keys_marked_as_without_effect_are_not_read() {
-    let keys = TOPIC_KEYS.iter().chain(GROUP_KEYS).chain(broker_keys()).filter(|key| !key.has_effect);
+    let keys = TOPIC_KEYS.iter().chain(GROUP_KEYS).chain(broker_keys()).chain(&UNDESCRIBED_BROKER_KEYS);
+    let keys = keys.filter(|key| !key.has_effect);
     let names: Vec<String> = keys.map(|key| format!("\"{}\"", key.name)).collect();
     let mut read = Vec::new();
     for part in ["coordinator", "log", "node", "server"] {

@@ -96,6 +96,7 @@ impl Site {
             host: HOST.to_owned(),
             advertised: self.state.advertised(node.id),
             broker_port: node.broker_port,
+            broker_position: self.state.broker_position(node.id),
             listener_ports: node.listener_ports.clone(),
             controller_port: node.controller_port,
             voters: voters.collect(),

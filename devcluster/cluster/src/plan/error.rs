@@ -167,7 +167,10 @@ impl PlanError {
             | Self::Metadata { .. } => {
                 Some("leave out the option, use another --name, or start again with --fresh")
             }
-            Self::UnknownProperty(_) => Some("list the properties with `kr broker config get 1 --all`"),
+            Self::UnknownProperty(_) => Some(
+                "list the properties with `kr broker config get 1 --all`; to skip unknown ones as Kafka does, \
+                 put the settings into a file for `kr dev up --server-properties FILE`",
+            ),
             Self::SharedProperty(_) => Some("set it for all nodes with `kr dev up --set KEY=VALUE`"),
             Self::ConflictsWithMetadata(_) | Self::Conflict(_) | Self::NoSuchNode { .. } => None,
             Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {

@@ -180,7 +180,7 @@ pub fn plan(
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
     plan.state.advertise = spec.advertise.clone();
-    plan.state.advertised_ports.clear();
+    plan.state.broker_positions.clear();
     plan.state.wrong_certificate = spec.wrong_certificate;
     plan.state.learns_acls = spec.learn_acls;
     if let Some(choice) = spec.registry {

@@ -150,6 +150,7 @@ mod tests {
             "listener.name.outer.plain.sasl.jaas.config=X required;",
             "allow.everyone.if.no.acl.found=true",
             "producer.id.expiration.check.interval.ms=500",
+            "unstable.api.versions.enable=True",
         ] {
             let (name, value) = real.split_once('=').expect("it has a value");
             assert_eq!(checked(name, value), Ok(()), "{name}");
@@ -176,8 +177,12 @@ mod tests {
 
     #[test]
     fn properties_without_effect_are_listed() {
-        let properties = [("num.partitions", "4"), ("num.network.threads", "8")];
+        let properties =
+            [("num.partitions", "4"), ("num.network.threads", "8"), ("log.initial.task.delay.ms", "0")];
         let properties = properties.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        assert_eq!(without_effect(&properties).collect::<Vec<_>>(), ["num.network.threads"]);
+        assert_eq!(
+            without_effect(&properties).collect::<Vec<_>>(),
+            ["log.initial.task.delay.ms", "num.network.threads"]
+        );
     }
 }

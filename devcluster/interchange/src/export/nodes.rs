@@ -136,7 +136,9 @@ impl<'a> NodeSettings<'a> {
         if node.roles.is_broker() {
             for listener in &listeners.brokers {
                 let port = node.listener_ports.get(&listener.name).copied().unwrap_or(node.broker_port);
-                own.push((listener.name.as_str(), port, advertised(&self.source.settings, listener, port)));
+                let public = listener.port_to_advertise(port, self.source.state.broker_position(node.id));
+                let host = advertised_host(&self.source.settings, listener);
+                own.push((listener.name.as_str(), port, format!("{host}:{public}")));
             }
             let port = self.replication_port(node);
             own.extend(
@@ -197,21 +199,13 @@ fn set(settings: &mut Settings, key: &str, value: impl Into<String>) {
     settings.insert(key.to_owned(), value.into());
 }
 
-/// Returns the address that a broker advertises for a listener on `port`. The configured ports are those of the first
-/// broker, and an advertised port keeps its distance to the bound one.
-fn advertised(settings: &Settings, listener: &ListenerConfig, port: u16) -> String {
+/// Returns the host that brokers advertise for a listener.
+fn advertised_host<'a>(settings: &'a Settings, listener: &ListenerConfig) -> &'a str {
     let configured = ["advertised.listeners", "listeners"].into_iter().find_map(|key| {
         let entries = configs::list(settings.get(key)?).filter_map(Listener::parse);
         entries.into_iter().find(|entry| entry.is_named(&listener.name))
     });
-    let host =
-        configured.as_ref().filter(|entry| entry.is_one_address()).map_or(LOOPBACK, |entry| entry.host);
-    let port = match (listener.port, configured.map_or(0, |entry| entry.port)) {
-        (_, 0) => port,
-        (0, public) => public,
-        (first, public) => public.wrapping_add(port.wrapping_sub(first)),
-    };
-    format!("{host}:{port}")
+    configured.filter(Listener::is_one_address).map_or(LOOPBACK, |entry| entry.host)
 }
 
 /// Adds the SASL settings that Apache Kafka needs and `kr dev` does not.

@@ -72,18 +72,18 @@ impl Properties<'_> {
 
     fn share_groups(&self) -> Result<ShareGroupConfig, BadProperty> {
         let max_size = self.long("group.share.max.size", 200)?;
+        let retry = self.ms("group.share.initialize.retry.interval.ms", 30_000)?;
         Ok(ShareGroupConfig {
+            initialize_retry_interval: retry.max(self.ms("offsets.commit.timeout.ms", 5000)?),
             times: self.group_times("share")?,
             max_size: usize::try_from(max_size).unwrap_or(usize::MAX),
-            ..ShareGroupConfig::default()
         })
     }
 
     fn assignors(&self) -> Result<Vec<Assignor>, BadProperty> {
         let name = "group.consumer.assignors";
         let Some(value) = self.map.get(name) else { return Ok(ConsumerConfig::default().assignors) };
-        let assignors: Option<Vec<_>> =
-            value.split(',').map(|name| Assignor::from_name(name.trim())).collect();
+        let assignors: Option<Vec<_>> = list_entries(value).iter().map(|name| assignor(name)).collect();
         assignors.filter(|assignors| !assignors.is_empty()).ok_or_else(|| BadProperty {
             name: name.to_owned(),
             value: value.clone(),
@@ -102,6 +102,15 @@ impl Properties<'_> {
     }
 }
 
+/// Finds an assignor by its name or by its class.
+fn assignor(name: &str) -> Option<Assignor> {
+    match name.strip_prefix("org.apache.kafka.coordinator.group.assignor.") {
+        Some("UniformAssignor") => Some(Assignor::Uniform),
+        Some("RangeAssignor") => Some(Assignor::Range),
+        _ => Assignor::from_name(name),
+    }
+}
+
 /// Returns the entries of a list property.
 pub(crate) fn list_entries(value: &str) -> Vec<String> {
     value.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect()
@@ -111,6 +120,7 @@ pub(crate) fn list_entries(value: &str) -> Vec<String> {
 mod tests {
     use std::path::PathBuf;
 
+    use kr_kafka::configs::{Kind, UNDESCRIBED_BROKER_KEYS, broker_keys};
     use kr_wire::ids::NodeId;
 
     use super::*;
@@ -255,5 +265,43 @@ mod tests {
         ] {
             assert!(matches!(read(&[(name, value)]), Err(SettingsError::Value(bad)) if bad.name == name));
         }
+    }
+
+    #[test]
+    fn every_default_is_read_with_spaces_and_booleans_in_any_letter_case() {
+        for key in broker_keys().chain(&UNDESCRIBED_BROKER_KEYS) {
+            let Some(default) = key.default else { continue };
+            let spelled = match key.kind {
+                Kind::Boolean => default.to_uppercase(),
+                Kind::List => default.replace(',', " , "),
+                Kind::Int | Kind::Short | Kind::Long if !default.starts_with('-') => format!("+0{default}"),
+                _ => default.to_owned(),
+            };
+            let spelled = format!(" {spelled}\t");
+            assert!(crate::check_property(key.name, &spelled).is_ok(), "{}", key.name);
+            let settings = |value: &str| format!("{:?}", read(&[(key.name, value)]).expect(key.name));
+            assert_eq!(settings(&spelled), settings(default));
+        }
+        assert!(!read(&[("auto.create.topics.enable", "False")]).unwrap().auto_create_topics);
+    }
+
+    #[test]
+    fn classes_negative_limits_and_internal_settings_are_read_as_in_kafka() {
+        let settings = read(&[
+            (
+                "group.consumer.assignors",
+                "org.apache.kafka.coordinator.group.assignor.RangeAssignor , uniform",
+            ),
+            ("metadata.max.retention.bytes", "-1"),
+            ("metadata.max.retention.ms", "-1"),
+            ("share.coordinator.state.topic.prune.interval.ms", "7"),
+            ("group.share.initialize.retry.interval.ms", "1"),
+        ])
+        .unwrap();
+        assert_eq!(settings.groups.consumer.assignors, [Assignor::Range, Assignor::Uniform]);
+        assert_eq!(settings.metadata_retention_bytes, u64::MAX);
+        assert_eq!(settings.metadata_retention, Duration::from_millis(u64::MAX));
+        assert_eq!(settings.share_states.prune_interval, Duration::from_millis(7));
+        assert_eq!(settings.groups.share.initialize_retry_interval, settings.groups.offsets_commit_timeout);
     }
 }

@@ -173,13 +173,21 @@ impl ListenerConfig {
         self.sasl.iter().flat_map(|sasl| &sasl.enabled).map(|enabled| enabled.mechanism.name()).collect()
     }
 
-    /// Sets the bound port. The advertised port keeps its distance to it.
-    pub(super) fn bind(&mut self, port: u16) {
-        self.advertised_port = match (self.port, self.advertised_port) {
+    /// Returns the port that a broker advertises if it binds `port`. `position` is its place among the brokers, from 0.
+    ///
+    /// The configured ports are those of the first broker. An advertised port keeps its distance to the bound one, or
+    /// counts up if the listener has no fixed port.
+    pub fn port_to_advertise(&self, port: u16, position: u16) -> u16 {
+        match (self.port, self.advertised_port) {
             (_, 0) => port,
-            (0, advertised) => advertised,
+            (0, advertised) => advertised.wrapping_add(position),
             (configured, advertised) => advertised.wrapping_add(port.wrapping_sub(configured)),
-        };
+        }
+    }
+
+    /// Sets the bound port, and the advertised one that belongs to it.
+    pub(super) fn bind(&mut self, port: u16, position: u16) {
+        self.advertised_port = self.port_to_advertise(port, position);
         self.port = port;
     }
 }
@@ -295,8 +303,17 @@ mod tests {
     fn advertised_port_moves_with_the_bound_port() {
         let both = "listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://box:29092";
         let mut listener = read(both).expect("valid").brokers.remove(0);
-        listener.bind(9094);
+        listener.bind(9094, 1);
         assert_eq!((listener.port, listener.advertised_port), (9094, 29094));
+    }
+
+    #[test]
+    fn advertised_port_counts_up_if_the_listener_has_no_fixed_port() {
+        for listeners in ["", "listeners=PLAINTEXT://:0"] {
+            let listeners = read(&format!("{listeners}\nadvertised.listeners=PLAINTEXT://box:29092"));
+            let listener = listeners.expect("valid").brokers.remove(0);
+            assert_eq!([0, 2].map(|position| listener.port_to_advertise(40_000, position)), [29092, 29094]);
+        }
     }
 
     #[test]

@@ -28,7 +28,9 @@ impl ClusterView<'_> {
             lock_duration: Duration::from_millis(lock_millis),
             delivery_limit: i16::try_from(number("share.delivery.count.limit")).unwrap_or(i16::MAX),
             max_record_locks: number("share.partition.max.record.locks"),
-            allows_renewal: self.share_value(group, "share.renew.acknowledge.enable") == "true",
+            allows_renewal: self
+                .share_value(group, "share.renew.acknowledge.enable")
+                .eq_ignore_ascii_case("true"),
             has_dead_letter_topic: has_dead_letters && !self.dead_letter_topic_name(group).is_empty(),
             #[cfg(feature = "mutants")]
             mutants: self.config.mutants.groups,
@@ -47,7 +49,7 @@ impl ClusterView<'_> {
 
     /// Returns true if dead letters contain the key and the value of the record.
     pub(super) fn copies_whole_records(&self, group: &str) -> bool {
-        self.share_value(group, "errors.deadletterqueue.copy.record.enable") == "true"
+        self.share_value(group, "errors.deadletterqueue.copy.record.enable").eq_ignore_ascii_case("true")
     }
 
     pub(super) fn share_offset_reset(&self, group: &str) -> OffsetReset {

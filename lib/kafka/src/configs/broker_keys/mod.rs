@@ -8,8 +8,10 @@ mod process;
 mod row;
 mod security;
 mod storage;
+mod undescribed;
 
 use self::row::{key, ruled};
+pub use self::undescribed::UNDESCRIBED_BROKER_KEYS;
 use super::key::{Key, Kind, Rule, Update};
 use crate::sasl::Mechanism;
 
@@ -42,17 +44,6 @@ static THROTTLES: [Key; 3] = [
 const fn throttle(name: &'static str, doc: &'static str) -> Key {
     ruled(key(name, Kind::Long, None, Update::ClusterWide, doc), Rule::AtLeast(0))
 }
-
-/// Keys that Kafka accepts at startup but does not describe: internal ones, those of its standard authorizer, and those
-/// that only `kr dev` has.
-#[rustfmt::skip]
-pub static UNDESCRIBED_BROKER_KEYS: [Key; 5] = [
-    key("allow.everyone.if.no.acl.found", Kind::Boolean, Some("false"), Update::ReadOnly, "Allows everyone to use a resource that has no ACLs."),
-    key("kr.quotas.enforce", Kind::Boolean, Some("false"), Update::ReadOnly, "Enforces quotas. True by default with TLS, SASL or an authorizer. Only in kr dev."),
-    ruled(key("producer.id.expiration.check.interval.ms", Kind::Int, Some("600000"), Update::ReadOnly, "Interval between checks for expired producer ids."), Rule::AtLeast(1)),
-    key("super.users", Kind::String, None, Update::ReadOnly, "Principals that may do everything, separated by semicolons."),
-    ruled(key("unclean.leader.election.interval.ms", Kind::Long, Some("300000"), Update::ReadOnly, "Interval between unclean elections for topics that allow them."), Rule::AtLeast(1)),
-];
 
 /// Returns the broker key with this name.
 pub fn broker_key(name: &str) -> Option<&'static Key> {
