@@ -2,9 +2,10 @@
 //!
 //! The sockets of a port are bound once and kept open. A running node gets duplicates that listen. When it ends, the
 //! sockets stop listening but stay bound: new connections are refused immediately, and no other process gets the port.
+//! That works only on Linux; see [`Kernel`].
 
 use std::io;
-use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
@@ -12,7 +13,7 @@ use crate::os::holder;
 use crate::plan::PortRule;
 
 /// Number of connections that the kernel completes before the node accepts them.
-const BACKLOG: i32 = 1024;
+pub(crate) const BACKLOG: i32 = 1024;
 /// Maximum number of ports to try.
 const TRIES: u16 = 1000;
 
@@ -40,6 +41,17 @@ pub enum PortError {
     },
 }
 
+/// Treatment of bound sockets by an operating system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kernel {
+    Linux,
+    /// macOS. A bound socket that does not listen drops connections without an answer, so a port either listens or is
+    /// released. A single address and the wildcard address can both be bound, so overlaps need a check of their own.
+    Bsd,
+}
+
+const KERNEL: Kernel = if cfg!(target_os = "linux") { Kernel::Linux } else { Kernel::Bsd };
+
 /// Port reserved on some addresses of this machine.
 #[derive(Debug)]
 pub struct Port {
@@ -47,12 +59,18 @@ pub struct Port {
     addresses: Vec<IpAddr>,
     sockets: Vec<Socket>,
     listens: bool,
+    kernel: Kernel,
 }
 
 impl Port {
     /// Reserves a port on these addresses, without listening yet. No other process gets it while the value lives. The
     /// first address must exist; of the others, IPv6 addresses are left out if the machine has no IPv6.
     pub fn reserve(rule: PortRule, addresses: &[IpAddr]) -> Result<Self, PortError> {
+        Self::reserve_on(KERNEL, rule, addresses)
+    }
+
+    fn reserve_on(kernel: Kernel, rule: PortRule, addresses: &[IpAddr]) -> Result<Self, PortError> {
+        let bind = |number| bind(kernel, number, addresses);
         let refused = |port: u16, source: io::Error| match addresses.first() {
             Some(first) if source.kind() == io::ErrorKind::AddrNotAvailable => {
                 PortError::NoSuchAddress(*first)
@@ -60,7 +78,7 @@ impl Port {
             _ => PortError::Refused { port, source },
         };
         match rule {
-            PortRule::Exactly(number) => match bind(number, addresses) {
+            PortRule::Exactly(number) => match bind(number) {
                 Ok(port) => Ok(port),
                 Err(error) if is_taken(&error) => {
                     Err(PortError::Taken { port: number, by: holder::of_port(number) })
@@ -69,19 +87,19 @@ impl Port {
             },
             PortRule::From(first) => {
                 for number in first..first.saturating_add(TRIES) {
-                    match bind(number, addresses) {
+                    match bind(number) {
                         Ok(port) => return Ok(port),
                         Err(error) if is_taken(&error) => {}
                         Err(source) => return Err(refused(number, source)),
                     }
                 }
-                Self::reserve(PortRule::Any, addresses)
+                Self::reserve_on(kernel, PortRule::Any, addresses)
             }
             PortRule::Any => {
                 let mut last = None;
                 // A port that is free on one address may be in use on another.
                 for _ in 0..TRIES {
-                    match bind(0, addresses) {
+                    match bind(0) {
                         Ok(port) => return Ok(port),
                         Err(error) if is_taken(&error) => last = Some(error),
                         Err(source) => return Err(refused(0, source)),
@@ -101,7 +119,7 @@ impl Port {
     /// Starts to listen. The returned sockets are for one run of the node.
     pub fn listen(&mut self) -> io::Result<Vec<TcpListener>> {
         if self.sockets.is_empty() {
-            *self = bind(self.number, &self.addresses)?;
+            *self = bind(self.kernel, self.number, &self.addresses)?;
         }
         self.listens = true;
         let mut listeners = Vec::new();
@@ -121,22 +139,14 @@ impl Port {
         if !std::mem::take(&mut self.listens) {
             return;
         }
-        if !cfg!(target_os = "linux") {
-            return self.close_and_bind_again();
+        if self.kernel == Kernel::Bsd {
+            // The port is free as soon as the node has closed its duplicates. `listen` binds it again.
+            return self.sockets.clear();
         }
         for socket in &self.sockets {
             // On Linux, this stops listening but keeps the address bound.
             let _ = socket.shutdown(Shutdown::Read);
             let _ = socket.set_reuse_address(false);
-        }
-    }
-
-    /// Stops listening on systems where only closing the socket does that. If the node still has its duplicates, the
-    /// address cannot be bound yet, and [`Port::listen`] binds it.
-    fn close_and_bind_again(&mut self) {
-        self.sockets.clear();
-        if let Ok(again) = bind(self.number, &self.addresses) {
-            *self = again;
         }
     }
 }
@@ -146,7 +156,7 @@ fn is_taken(error: &io::Error) -> bool {
 }
 
 /// Binds a port on each of these addresses; 0 means any port.
-fn bind(number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
+fn bind(kernel: Kernel, number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
     let Some((first, others)) = addresses.split_first() else {
         return Err(io::ErrorKind::InvalidInput.into());
     };
@@ -154,7 +164,10 @@ fn bind(number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
         // Binding port 0 only selects the number. Such a socket would lose its port when it stops listening, so the
         // selected number is bound explicitly.
         let chosen = TcpListener::bind((*first, 0))?.local_addr()?;
-        return bind(chosen.port(), addresses);
+        return bind(kernel, chosen.port(), addresses);
+    }
+    if kernel == Kernel::Bsd {
+        check_overlaps(number, addresses, &|address| bind_reusable(address).map(drop))?;
     }
     let mut sockets = vec![bind_one(SocketAddr::from((*first, number)))?];
     for address in others {
@@ -165,10 +178,38 @@ fn bind(number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
             Err(error) => return Err(error),
         }
     }
-    Ok(Port { number, addresses: addresses.to_owned(), sockets, listens: false })
+    let listens = kernel == Kernel::Bsd;
+    if listens {
+        // Connections wait until the node has started.
+        sockets.iter().try_for_each(|socket| socket.listen(BACKLOG))?;
+    }
+    Ok(Port { number, addresses: addresses.to_owned(), sockets, listens, kernel })
+}
+
+/// Fails if another socket has the port on an address that overlaps with one of these. `probe` binds an address and
+/// releases it.
+fn check_overlaps(
+    number: u16,
+    addresses: &[IpAddr],
+    probe: &dyn Fn(SocketAddr) -> io::Result<()>,
+) -> io::Result<()> {
+    let overlapping = addresses.iter().map(|address| match address {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => IpAddr::from(Ipv4Addr::LOCALHOST),
+        IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
+        IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+    });
+    overlapping.filter_map(|address| probe((address, number).into()).err()).find(is_taken).map_or(Ok(()), Err)
 }
 
 fn bind_one(address: SocketAddr) -> io::Result<Socket> {
+    let socket = bind_reusable(address)?;
+    // While the socket does not listen, this setting prevents other processes from binding the address.
+    socket.set_reuse_address(false)?;
+    Ok(socket)
+}
+
+fn bind_reusable(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
     // Connections of an earlier process may still occupy the port.
     socket.set_reuse_address(true)?;
@@ -176,15 +217,14 @@ fn bind_one(address: SocketAddr) -> io::Result<Socket> {
         socket.set_only_v6(true)?;
     }
     socket.bind(&address.into())?;
-    // While the socket does not listen, this setting prevents other processes from binding the address.
-    socket.set_reuse_address(false)?;
     Ok(socket)
 }
 
 #[cfg(test)]
 mod tests {
     use std::io::{Read, Write};
-    use std::net::{Ipv4Addr, TcpStream};
+    use std::net::TcpStream;
+    use std::time::{Duration, Instant};
 
     use super::*;
     use crate::spec::listen::addresses;
@@ -202,6 +242,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "only Linux keeps the port")]
     fn port_stays_reserved_without_a_listener() {
         let mut port = reserve(PortRule::Any).expect("a port");
         for _ in 0..3 {
@@ -228,27 +269,44 @@ mod tests {
         }
     }
 
-    #[test]
-    fn port_listens_again_after_its_sockets_were_closed() {
-        for node_has_ended in [true, false] {
-            let mut port = reserve(PortRule::Any).expect("a port");
-            let mut listeners = port.listen().expect("listening");
-            if node_has_ended {
-                listeners.clear();
+    /// Repeats an action while the port is in use. A process that another test is starting can hold copies of the
+    /// sockets for a moment.
+    fn once_released<T>(mut action: impl FnMut() -> io::Result<T>) -> T {
+        let deadline = Instant::now() + Duration::from_secs(30);
+        loop {
+            match action() {
+                Err(error) if is_taken(&error) && Instant::now() < deadline => {}
+                result => return result.expect("the port is free"),
             }
-            port.close_and_bind_again();
-            drop(listeners);
-            // A process that another test is starting can hold copies of the sockets for a moment.
-            let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
-            let listeners = loop {
-                match port.listen() {
-                    Err(error) if is_taken(&error) && std::time::Instant::now() < deadline => {}
-                    listening => break listening.expect("listening again"),
-                }
-            };
-            let _client = dial(port.number()).expect("connected");
-            listeners[0].accept().expect("accepted");
         }
+    }
+
+    #[test]
+    fn on_macos_a_port_listens_or_is_released() {
+        let mut port = Port::reserve_on(Kernel::Bsd, PortRule::Any, &addresses(None)).expect("a port");
+        let mut _client = dial(port.number()).expect("in the backlog before the node starts");
+        for _ in 0..2 {
+            let listeners = once_released(|| port.listen());
+            _client = dial(port.number()).expect("connected");
+            listeners[0].accept().expect("accepted");
+            port.refuse();
+            drop(listeners);
+            once_released(|| bind_reusable((Ipv4Addr::LOCALHOST, port.number()).into()));
+        }
+    }
+
+    #[test]
+    fn on_macos_a_port_is_taken_if_an_overlapping_address_is() {
+        let is_free = |listen: Option<&str>, other: &str| {
+            let other: SocketAddr = other.parse().expect("an address");
+            let only_the_same_address_fails =
+                |address| if address == other { Err(io::ErrorKind::AddrInUse.into()) } else { Ok(()) };
+            let own = addresses(listen.map(|listen| listen.parse().expect("an address")));
+            check_overlaps(9092, &own, &only_the_same_address_fails).is_ok()
+        };
+        assert!(!is_free(None, "0.0.0.0:9092") && !is_free(None, "[::]:9092"));
+        assert!(!is_free(Some("0.0.0.0"), "127.0.0.1:9092") && !is_free(Some("::"), "[::1]:9092"));
+        assert!(is_free(None, "0.0.0.0:9093") && is_free(None, "10.0.0.1:9092"));
     }
 
     #[test]
