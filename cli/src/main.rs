@@ -5,6 +5,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     #[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
     resolve_names_without_plugins();
+    kr_devcluster::raise_low_file_limit();
     kr::run(std::env::args_os(), kr::Environment::of_process(), kr::Io::of_process()).into()
 }
 

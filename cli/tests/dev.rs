@@ -380,6 +380,19 @@ fn low_limit_of_open_files_fails_with_one_line_and_a_hint() {
 }
 
 #[test]
+fn low_soft_limit_of_open_files_does_not_make_brokers_unreachable() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "6", "--port", "0"]);
+    let output = Command::new("sh")
+        .args(["-c", &format!("ulimit -S -n 14 && exec {} logdir list", env!("CARGO_BIN_EXE_kr"))])
+        .env_clear()
+        .env("HOME", user.home.path())
+        .output()
+        .expect("sh runs");
+    assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+}
+
+#[test]
 fn deleting_data_needs_consent() {
     let user = User::new();
     let up = user.item(&["dev", "up", "-d", "-n", "1", "--port", "0"]);

@@ -53,7 +53,7 @@ pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
 pub use crate::os::detach::{leave_session, release_stdout};
-pub use crate::os::open_files::TooFew;
+pub use crate::os::open_files::{TooFew, raise_low_file_limit};
 pub use crate::os::ports::PortError;
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;

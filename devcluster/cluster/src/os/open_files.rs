@@ -1,4 +1,4 @@
-//! Distributes the limit of open files among the nodes of a cluster.
+//! Raises the limit of open files, and distributes it among the nodes of a cluster.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -42,6 +42,16 @@ pub fn raise(nodes: usize) -> Result<Shares, TooFew> {
     let limits = getrlimit(Resource::Nofile);
     let set = |current| setrlimit(Resource::Nofile, Rlimit { current, ..limits }).is_ok();
     share(highest_accepted(limits, set).unwrap_or(u64::MAX), nodes)
+}
+
+/// Raises a low soft limit, such as the 256 of macOS, so that a client can connect to all brokers of a large cluster.
+pub fn raise_low_file_limit() {
+    let limits = getrlimit(Resource::Nofile);
+    let wanted = limits.maximum.map_or(OPEN_MAX, |maximum| maximum.min(OPEN_MAX));
+    if limits.current.is_some_and(|current| current < wanted) {
+        // Most commands also work with the old limit.
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limits });
+    }
 }
 
 /// Returns the highest soft limit that `set` accepts, or the current one. `None` is unlimited.
