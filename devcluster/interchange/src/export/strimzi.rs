@@ -20,8 +20,11 @@ use crate::error::{InterchangeError, named};
 const FIRST_PORT: usize = 9092;
 /// Maximum lengths of names. Strimzi derives the names of pods and services from that of the cluster.
 const CLUSTER_NAME_MAX: usize = 30;
+const POD_NAME_MAX: usize = 63;
 const LISTENER_NAME_MAX: usize = 10;
 const TOPIC_NAME_MAX: usize = 240;
+/// Number of characters of the cluster id in the name of a pool.
+const SHORT_ID_LENGTH: usize = 8;
 /// Size of each log directory.
 const VOLUME_SIZE: &str = "10Gi";
 
@@ -129,13 +132,25 @@ fn node_pools(source: &Source<'_>, cluster: &str) -> Vec<Value> {
             "roles": roles.as_str().split(',').collect::<Vec<_>>(),
             "storage": { "type": "jbod", "volumes": volumes.collect::<Vec<_>>() },
         });
-        let mut pool = resource("KafkaNodePool", &format!("{cluster}-{name}"), Some(cluster), spec);
+        let name = pool_name(cluster, &source.state.cluster_id, name, nodes.last()?.id);
+        let mut pool = resource("KafkaNodePool", &name, Some(cluster), spec);
         let ids: Vec<String> = nodes.iter().map(|node| node.id.to_string()).collect();
         pool["metadata"]["annotations"] =
             json!({ "strimzi.io/next-node-ids": format!("[{}]", ids.join(", ")) });
         Some(pool)
     };
     pools.into_iter().filter_map(pool).collect()
+}
+
+/// Returns the name of a pool, which must be unique in its namespace. Its pods are named `CLUSTER-POOL-ID`, so the start
+/// of the cluster id replaces a long name of the cluster.
+fn pool_name(cluster: &str, cluster_id: &str, role: &str, last_node: i32) -> String {
+    let name = format!("{cluster}-{role}");
+    // One more digit leaves room for added nodes.
+    if format!("{cluster}-{name}-{last_node}0").len() <= POD_NAME_MAX {
+        return name;
+    }
+    format!("{}-{role}", resource_name(cluster_id, SHORT_ID_LENGTH))
 }
 
 /// Returns the section `kafka` of the cluster. It names no version, because each release of Strimzi supports few.
@@ -250,4 +265,20 @@ fn resource_name(name: &str, max_length: usize) -> String {
     }
     name.truncate(max_length);
     name.trim_end_matches('-').to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pods_have_valid_names_for_any_cluster_name_and_node_id() {
+        let id = "S3ItSW50ZXJjaGFuZ2UtMQ";
+        assert_eq!(pool_name("dev", id, "broker", 3), "dev-broker");
+        for (length, node) in (1..=64).flat_map(|length| [(length, 1), (length, i32::MAX)]) {
+            let cluster = resource_name(&"a".repeat(length), CLUSTER_NAME_MAX);
+            let pod = format!("{cluster}-{}-{node}", pool_name(&cluster, id, "controller", node));
+            assert!(pod.len() <= POD_NAME_MAX, "{pod}");
+        }
+    }
 }
