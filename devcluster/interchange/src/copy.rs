@@ -3,8 +3,9 @@
 //! Links are followed, so that no file of a copy leads to the original.
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Read, Write};
-use std::os::unix::fs::DirBuilderExt;
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,6 +16,7 @@ use kr_log::layout::{self, DirState, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, checkpoint};
 use kr_wire::ids::{DirectoryId, Uuid};
+use rustix::io::Errno;
 
 use crate::error::InterchangeError;
 
@@ -67,18 +69,21 @@ pub(crate) struct LogDir {
     pub(crate) partitions: Vec<String>,
     /// Paths within the directory, with their sizes in bytes.
     pub(crate) files: Vec<(PathBuf, u64)>,
+    /// Size of all files in bytes, without their holes.
+    stored_bytes: u64,
 }
 
 impl LogDir {
     /// Lists a log directory. Leaves out the metadata log, deleted partitions, and files that are not Kafka's.
     pub(crate) fn list(path: &Path) -> Result<Self, InterchangeError> {
-        let mut dir = Self { path: path.to_owned(), partitions: Vec::new(), files: Vec::new() };
+        let mut dir =
+            Self { path: path.to_owned(), partitions: Vec::new(), files: Vec::new(), stored_bytes: 0 };
         for (name, metadata) in entries(path)? {
             let partition = layout::parse_partition_dir(&name).filter(|_| name != layout::METADATA_DIR);
             if metadata.is_dir() && partition.is_some_and(|partition| partition.state != DirState::Deleted) {
                 dir.add_partition(name)?;
             } else if metadata.is_file() && SHARED_FILES.contains(&name.as_str()) {
-                dir.files.push((name.into(), metadata.len()));
+                dir.add_file(name.into(), &metadata);
             }
         }
         Ok(dir)
@@ -94,9 +99,14 @@ impl LogDir {
 
     fn add_partition(&mut self, name: String) -> Result<(), InterchangeError> {
         let files = entries(&self.path.join(&name))?.into_iter().filter(|(_, metadata)| metadata.is_file());
-        self.files.extend(files.map(|(file, metadata)| (Path::new(&name).join(file), metadata.len())));
+        files.for_each(|(file, metadata)| self.add_file(Path::new(&name).join(file), &metadata));
         self.partitions.push(name);
         Ok(())
+    }
+
+    fn add_file(&mut self, name: PathBuf, metadata: &fs::Metadata) {
+        self.stored_bytes += stored_size(metadata);
+        self.files.push((name, metadata.len()));
     }
 
     /// Returns the size of all files in bytes.
@@ -124,7 +134,7 @@ pub(crate) fn copy_log_dirs(
     pairs: &[(&LogDir, PathBuf)],
     transfer: &Transfer,
 ) -> Result<(), InterchangeError> {
-    transfer.total.store(pairs.iter().map(|(dir, _)| dir.size()).sum(), Ordering::Relaxed);
+    transfer.total.store(pairs.iter().map(|(dir, _)| dir.stored_bytes).sum(), Ordering::Relaxed);
     pairs.chunks(PARALLEL_COPIES).try_for_each(|pairs| {
         std::thread::scope(|scope| {
             let copies: Vec<_> =
@@ -158,29 +168,58 @@ fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), Intercha
     let mut target = create_file(to)?;
     let kind =
         from.file_name().and_then(|name| layout::parse_offset_file(name.to_str()?)).map(|file| file.kind);
-    if matches!(kind, Some(FileKind::OffsetIndex | FileKind::TimeIndex)) {
-        copy_sparse(&mut source, &mut target).map_err(&failed)?;
-        transfer.advance(metadata.len())?;
-    } else {
-        let mut copied = CHUNK_BYTES;
-        while copied == CHUNK_BYTES {
-            copied = io::copy(&mut (&source).take(CHUNK_BYTES), &mut target).map_err(&failed)?;
-            transfer.advance(copied)?;
-        }
+    let is_index = matches!(kind, Some(FileKind::OffsetIndex | FileKind::TimeIndex));
+    let (mut position, mut unreported) = (0, stored_size(&metadata));
+    while let Some(data) = next_data(&source, position..metadata.len()).map_err(&failed)? {
+        position = data.end.min(data.start + CHUNK_BYTES);
+        copy_range(&mut source, &mut target, data.start..position, is_index).map_err(&failed)?;
+        let copied = unreported.min(position - data.start);
+        unreported -= copied;
+        transfer.advance(copied)?;
     }
+    if position < metadata.len() || is_index {
+        target.set_len(metadata.len()).map_err(&failed)?;
+    }
+    transfer.advance(unreported)?;
     // Retention uses this time for segments without timestamps.
     metadata.modified().and_then(|time| target.set_modified(time)).map_err(failed)
 }
 
-/// Copies a file without writing the zeros at its end. Apache Kafka preallocates 20 MiB of indexes per partition.
-fn copy_sparse(source: &mut File, target: &mut File) -> io::Result<()> {
+/// Returns the size of a file without its holes.
+fn stored_size(metadata: &fs::Metadata) -> u64 {
+    const BLOCK_BYTES: u64 = 512;
+    metadata.len().min(metadata.blocks().saturating_mul(BLOCK_BYTES))
+}
+
+/// Returns the first part of a range that is not a hole. Apache Kafka preallocates 20 MiB of indexes per partition, and
+/// trims them only at a clean shutdown.
+fn next_data(file: &File, within: Range<u64>) -> io::Result<Option<Range<u64>>> {
+    if within.is_empty() {
+        return Ok(None);
+    }
+    let data = match rustix::fs::seek(file, rustix::fs::SeekFrom::Data(within.start)) {
+        Ok(start) => start..rustix::fs::seek(file, rustix::fs::SeekFrom::Hole(start))?.min(within.end),
+        Err(Errno::NXIO) => return Ok(None),
+        // The file system does not report holes.
+        Err(_) => within,
+    };
+    Ok((!data.is_empty()).then_some(data))
+}
+
+/// Copies bytes to the same position. The zeros at the end of an index are not written, because a copy of the original
+/// may have filled its holes.
+fn copy_range(source: &mut File, target: &mut File, range: Range<u64>, is_index: bool) -> io::Result<()> {
     const ZEROS: [u8; 4096] = [0; 4096];
+    source.seek(SeekFrom::Start(range.start))?;
+    target.seek(SeekFrom::Start(range.start))?;
+    let mut data = source.take(range.end - range.start);
+    if !is_index {
+        return io::copy(&mut data, target).map(drop);
+    }
     let mut bytes = Vec::new();
-    source.read_to_end(&mut bytes)?;
+    data.read_to_end(&mut bytes)?;
     let blocks = bytes.chunks(ZEROS.len()).rposition(|block| block != &ZEROS[..block.len()]);
-    let used = blocks.map_or(0, |last| bytes.len().min((last + 1) * ZEROS.len()));
-    target.write_all(&bytes[..used])?;
-    target.set_len(bytes.len() as u64)
+    target.write_all(&bytes[..blocks.map_or(0, |last| bytes.len().min((last + 1) * ZEROS.len()))])
 }
 
 /// Returns the entries of a directory, ordered by name. Broken links are errors, because data may be missing.
@@ -212,4 +251,38 @@ pub(crate) fn create_file(path: &Path) -> Result<File, InterchangeError> {
 /// Writes a private file, which must not exist.
 pub(crate) fn write_file(path: &Path, content: impl AsRef<[u8]>) -> Result<(), InterchangeError> {
     create_file(path)?.write_all(content.as_ref()).map_err(InterchangeError::at("write", path))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+
+    use super::*;
+
+    const LENGTH: u64 = 8 << 20;
+
+    #[test]
+    fn holes_of_indexes_and_segments_are_neither_counted_nor_read_nor_written() {
+        let home = tempfile::tempdir().unwrap();
+        let (source, target) = (home.path().join("source"), home.path().join("target"));
+        create_dir(&source.join("orders-0")).unwrap();
+        let names = ["index", "log", "timeindex"].map(|kind| format!("orders-0/00000000000000000000.{kind}"));
+        for name in &names {
+            let file = create_file(&source.join(name)).unwrap();
+            file.set_len(LENGTH).unwrap();
+            file.write_all_at(b"start", 0).unwrap();
+            file.write_all_at(b"middle", LENGTH / 2).unwrap();
+        }
+        let first = next_data(&File::open(source.join(&names[0])).unwrap(), 0..LENGTH).unwrap().unwrap();
+        assert!(first.end < LENGTH / 4, "{first:?}");
+        assert_eq!(LogDir::list(&source).unwrap().size(), 3 * LENGTH, "snapshots store this size");
+        let transfer = Transfer::default();
+        copy_log_dirs(&[(&LogDir::list(&source).unwrap(), target.clone())], &transfer).unwrap();
+        let (done, total) = transfer.bytes();
+        assert!(done == total && (1..LENGTH).contains(&total), "{done} of {total}");
+        for name in &names {
+            assert!(fs::read(source.join(name)).unwrap() == fs::read(target.join(name)).unwrap(), "{name}");
+            assert!(stored_size(&fs::metadata(target.join(name)).unwrap()) < LENGTH / 4, "{name}");
+        }
+    }
 }

@@ -10,6 +10,7 @@ use kr_metadata::ResourceType;
 use kr_wire::ids::NodeId;
 
 use super::directories::Directories;
+use super::replicas::MissingReplicas;
 use crate::copy::LogDir;
 use crate::error::{InterchangeError, named};
 use crate::metadata_log::MetadataLog;
@@ -46,6 +47,7 @@ pub(super) fn check_metadata(log: &MetadataLog) -> Result<(), InterchangeError> 
 pub(super) fn differences(
     log: &MetadataLog,
     directories: &Directories,
+    missing: &MissingReplicas,
 ) -> Result<Vec<String>, InterchangeError> {
     let image = &log.image;
     let mut found = Vec::new();
@@ -83,6 +85,7 @@ pub(super) fn differences(
             ));
         }
     }
+    found.extend(missing.losses());
     let is_tiered = |topic: &&str| {
         let value = image.configs().get(ResourceType::Topic, topic, "remote.storage.enable");
         value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))

@@ -5,6 +5,7 @@
 
 mod directories;
 mod fidelity;
+mod replicas;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,6 +17,7 @@ use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::MetadataRecord;
 
 use self::directories::Directories;
+use self::replicas::MissingReplicas;
 use crate::copy::{LogDir, Transfer, copy_log_dirs};
 use crate::detach::{DetachedLog, machine_configs};
 use crate::error::{InterchangeError, named};
@@ -28,6 +30,7 @@ pub struct Import {
     log: MetadataLog,
     adoption: Adoption,
     differences: Vec<String>,
+    missing: MissingReplicas,
 }
 
 impl Import {
@@ -49,7 +52,8 @@ impl Import {
             .filter(|log| log.image.metadata_version().is_some())
             .ok_or_else(|| directories.without_metadata())?;
         fidelity::check_metadata(&log)?;
-        let mut differences = fidelity::differences(&log, &directories)?;
+        let missing = MissingReplicas::find(&log.image, &directories);
+        let mut differences = fidelity::differences(&log, &directories, &missing)?;
         let adoption = Adoption::begin(root, spec, &nodes(&directories, &log)?).await?;
         if spec.secure == Some(SecureMode::Scram) && !adoption.is_returning() {
             if log.image.metadata_version() < Some(gate::SCRAM) {
@@ -63,7 +67,7 @@ impl Import {
         if !differences.is_empty() && !accepts_differences {
             return Err(InterchangeError::Differences(differences));
         }
-        Ok(Self { directories, log, adoption, differences })
+        Ok(Self { directories, log, adoption, differences, missing })
     }
 
     /// Returns the state that the cluster will have.
@@ -76,7 +80,7 @@ impl Import {
     /// # Errors
     /// Fails if a file cannot be copied. An earlier cluster with the same name is replaced only by a complete copy.
     pub fn run(self, transfer: &Transfer) -> Result<Vec<String>, InterchangeError> {
-        let Self { directories, log, adoption, differences: mut warnings } = self;
+        let Self { directories, log, adoption, differences: mut warnings, missing } = self;
         let nodes = &adoption.state().nodes;
         let pairs: Vec<(&LogDir, PathBuf)> = nodes
             .iter()
@@ -86,6 +90,13 @@ impl Import {
             .collect();
         copy_log_dirs(&pairs, transfer)?;
         let mut detached = DetachedLog::new(&log, adoption.state());
+        detached.append(missing.changes);
+        if !missing.recoverable.is_empty() {
+            let partitions = named("partition", &missing.recoverable);
+            warnings.push(format!(
+                "some brokers lack the files of {partitions}, and get them from other replicas"
+            ));
+        }
         let mut kept = BTreeSet::new();
         for record in adoption.prepare_security()? {
             match &record {

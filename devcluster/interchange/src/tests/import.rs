@@ -72,6 +72,44 @@ async fn single_broker_needs_force_and_then_leads_its_partitions() {
 }
 
 #[tokio::test]
+async fn partition_without_any_segment_is_refused() {
+    let original = Original::new();
+    let dirs = original.write_all();
+    dirs[..2].iter().for_each(|dir| fs::remove_dir_all(dir.join("orders-0")).unwrap());
+    fs::remove_file(dirs[2].join("orders-0").join(SEGMENT)).unwrap();
+    let refusal = original.refusal(&dirs).await;
+    assert!(refusal.contains("no broker has the files of partition orders-0"), "{refusal}");
+    assert_eq!(original.import(&dirs, spec(), true).await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn missing_replica_leaves_the_isr_so_that_it_cannot_lead() {
+    let isr_of_copy = |original: &Original| {
+        let image = original.copied_log(5).image;
+        let partition = image.partition_by_name("orders", PartitionId(0)).unwrap();
+        assert_eq!(partition.leader, None);
+        partition.isr.iter().map(|broker| broker.0).collect::<Vec<_>>()
+    };
+    let without_the_leader = |original: &Original| {
+        let dirs = original.write_all();
+        fs::remove_dir_all(dirs[0].join("orders-0")).unwrap();
+        dirs
+    };
+    let original = Original::new();
+    let warnings = original.import(&without_the_leader(&original), spec(), false).await.unwrap();
+    assert!(matches!(&warnings[..], [only] if only.contains("orders-0")), "{warnings:?}");
+    assert_eq!(isr_of_copy(&original), [6, 7]);
+
+    let mut original = Original::new();
+    let Some(MetadataRecord::Partition(partition)) = original.records.last_mut() else { panic!() };
+    partition.isr = vec![NodeId(5)];
+    let dirs = without_the_leader(&original);
+    assert!(original.refusal(&dirs).await.contains("latest records may be missing"));
+    original.import(&dirs, spec(), true).await.unwrap();
+    assert_eq!(isr_of_copy(&original), [6]);
+}
+
+#[tokio::test]
 async fn dynamic_quorum_keeps_its_history_and_gets_the_addresses_of_the_copy() {
     let original = Original::with_dynamic_quorum();
     original.import(&original.write_all(), spec(), false).await.unwrap();
@@ -138,7 +176,6 @@ async fn directories_that_cannot_be_run_are_refused_with_the_reason() {
     let dirs = original.write_all();
     assert!(original.refusal(&dirs[3..]).await.contains("no directory belongs to a broker"));
     assert!(original.refusal(&[dirs[0].join(layout::METADATA_DIR)]).await.contains("not a log directory"));
-    fs::create_dir(dirs[0].join("orders-0")).unwrap();
     fs::write(dirs[0].join("orders-0").join(SEGMENT), [1; 40]).unwrap();
     assert!(
         original.refusal(&dirs).await.contains("partition orders-0 have a format from before Kafka 0.11")

@@ -119,6 +119,12 @@ impl Original {
             fs::create_dir_all(&metadata).unwrap();
             fs::write(metadata.join(SEGMENT), &log).unwrap();
             meta(*node).write(&RealDisk::default(), &self.dir(*node)).unwrap();
+            for record in self.records.iter().filter(|_| *node != 20) {
+                let MetadataRecord::Topic(topic) = record else { continue };
+                let partition = self.dir(*node).join(format!("{}-0", topic.name));
+                fs::create_dir_all(&partition).unwrap();
+                fs::write(partition.join(SEGMENT), []).unwrap();
+            }
         }
         nodes.iter().map(|node| self.dir(*node)).collect()
     }

@@ -7,7 +7,6 @@ use crate::Snapshots;
 async fn saved() -> (Original, Snapshots) {
     let original = Original::with_dynamic_quorum();
     let dirs = original.write_all();
-    fs::create_dir(dirs[0].join("orders-0")).unwrap();
     fs::write(dirs[0].join("orders-0").join(SEGMENT), [2; 40]).unwrap();
     let properties = [("log.retention.check.interval.ms".to_owned(), "1000".to_owned())].into();
     original.import(&dirs, Spec { properties, ..spec() }, false).await.unwrap();
