@@ -1,6 +1,7 @@
 //! Event loop: passes messages from the terminal, the poller, the clock and signals to the core, and executes the
 //! commands that the core returns. It contains no decisions.
 
+pub mod clipboard;
 pub mod command_runner;
 pub mod inbox;
 pub mod record_search;
@@ -30,6 +31,7 @@ use crate::model::{Model, Settings};
 use crate::theme::Theme;
 use crate::update::record_browser::PrivateState;
 use crate::update::{self, context_switch};
+use clipboard::Clipboard;
 use inbox::MESSAGES;
 use session::{ClusterAccess, Contexts, Session};
 use terminal::{Renderer, RendererMessage};
@@ -104,7 +106,8 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     let (sender, inputs) = mpsc::channel(MESSAGES);
     terminal::read(sender).inspect_err(|_| renderer.leave())?;
     let (results, finished) = mpsc::channel(8);
-    Core { model, renderer, session, contexts, store, results, directory: options.directory }
+    let clipboard = Clipboard::of(std::env::consts::OS, options.is_remote);
+    Core { model, renderer, clipboard, session, contexts, store, results, directory: options.directory }
         .run(inputs, finished)
         .await
 }
@@ -116,6 +119,7 @@ fn title(model: &Model) -> String {
 struct Core {
     model: Model,
     renderer: Renderer,
+    clipboard: Clipboard,
     session: Session,
     /// Absent in a replay.
     contexts: Option<Arc<dyn Contexts>>,
@@ -243,7 +247,7 @@ impl Core {
             // Sending fails only without a poller, which the growing ages on the screen show.
             Cmd::Poll(command) => _ = self.session.polls.send(command),
             Cmd::Task(task) => _ = self.session.tasks.send(task),
-            Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(text)),
+            Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(self.clipboard, text)),
             Cmd::Playback(request) => self.session.recorder.request(request),
             Cmd::Export(format) => self.export(format),
             Cmd::ListContexts => self.with_contexts(|contexts| TaskResult::Listed(contexts.list())),

@@ -10,8 +10,6 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use crossterm::cursor::{Hide, Show};
 use crossterm::event::{
     DisableBracketedPaste, EnableBracketedPaste, Event, KeyEventKind, KeyModifiers, MouseButton,
@@ -29,8 +27,9 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
+use super::clipboard::Clipboard;
 use crate::model::Model;
-use crate::model::msg::{COPY_MAX, Msg};
+use crate::model::msg::Msg;
 use crate::view;
 
 /// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.
@@ -108,8 +107,8 @@ pub fn panic_if_wanted(component: &str) {
 pub enum RendererMessage {
     /// Draws the model.
     Draw(Arc<Model>),
-    /// Copies text to the clipboard of the terminal (OSC 52).
-    Copy(String),
+    /// Copies text to the clipboard.
+    Copy(Clipboard, String),
     /// Restores the terminal and confirms it.
     Leave(mpsc::SyncSender<()>),
     /// Sets the title, and draws the next frame completely.
@@ -237,11 +236,7 @@ impl Screen {
         // Ignore errors here, because drawing the next frame fails as well and reports them.
         match order {
             RendererMessage::Draw(_) => {}
-            RendererMessage::Copy(text) => {
-                let text: String = text.chars().take(COPY_MAX).collect();
-                let sequence = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
-                let _ = execute!(io::stdout(), Print(sequence));
-            }
+            RendererMessage::Copy(clipboard, text) => _ = clipboard.copy(&text, &mut io::stdout().lock()),
             RendererMessage::Leave(done) => {
                 self.is_ours = false;
                 leave();

@@ -95,7 +95,7 @@ pub enum Cmd {
     Poll(PollerCommand),
     /// Sends a request to the command runner.
     Task(TaskCommand),
-    /// Copies text to the clipboard (OSC 52).
+    /// Copies text to the clipboard.
     Copy(String),
     /// Writes the page to a new file in the working directory.
     Export(ExportFormat),
