@@ -4,7 +4,7 @@ use kr_client::admin::{AclOperation, ResourceType};
 use kr_client::journal::Journal;
 use kr_client::options::properties;
 use kr_client::safety::Operation;
-use kr_devcluster::{Api, ChaosKind, ClusterDir, SecurityDir, is_served, is_valid_name};
+use kr_devcluster::{Api, ChaosKind, ClusterDir, FindingKind, SecurityDir, is_served, is_valid_name};
 use kr_interchange::Snapshots;
 use kr_kafka::configs::{GROUP_KEYS, TOPIC_KEYS, broker_keys};
 use kr_kafka::{features, quota};
@@ -44,6 +44,7 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
         Kind::Apis => texts(Api::all().filter(|api| is_served(*api)).map(Api::name)),
         Kind::Errors => texts(ErrorCode::all().map(ErrorCode::name)),
         Kind::ChaosFaults => texts(ChaosKind::ALL.map(ChaosKind::name)),
+        Kind::ClientFindings => texts(FindingKind::ALL.map(FindingKind::name)),
         Kind::DoctorChecks => texts(kr_ops::doctor::checks().map(|check| check.id)),
         Kind::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),
         Kind::MigrationPhases => texts(Phase::ALL.map(Phase::name)),

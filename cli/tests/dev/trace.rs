@@ -84,6 +84,10 @@ fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
     );
     user.done(&["dev", "clients", "--fail-on", "error"]);
     assert_eq!(user.fails(&["dev", "clients", "--fail-on", "warning"]).0, 3);
+    let check = |ignored| user.kr(&["dev", "clients", "--check", "--ignore", ignored]).status.code();
+    assert_eq!(["no-idempotence", "no-idempotence:app", "all:a*"].map(check), [Some(0); 3]);
+    assert_eq!(["no-acks", "no-idempotence:other", "all:ap", "app"].map(check), [3, 3, 3, 2].map(Some));
+    assert_eq!(user.item(&["dev", "clients", "--ignore", "all:app"])["findings"], json!([]));
     assert_eq!(user.fails(&["dev", "clients", "--check", "--reset"]).0, 3);
     assert_eq!(user.item(&["dev", "clients", "--check"]), Value::Null);
 }

@@ -18,6 +18,8 @@ PAGE = pathlib.Path(__file__).parents[3] / "docs" / "dev" / "testing.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 # The comment that names a file, in the languages of the page.
 FILE_NAME = re.compile(r"(?:#|//|<!--) (\S+\.\w+)(?: -->)?\n")
+# Number of tests in a suite. It is above the counts from which `kr dev clients` reports a finding.
+SUITE = 12
 
 
 def section(title):
@@ -59,6 +61,19 @@ class Examples(unittest.TestCase):
         self.assertEqual([], list((self.home / "data" / "clusters").iterdir()), "a cluster is left")
         return ended.stdout.decode()
 
+    def as_suite(self, commands, name, test, numbered):
+        """Repeats the test at the end of a file, and runs the suite with the check for mistakes of clients.
+
+        `test` matches the text of the test, and `numbered` its name.
+        """
+        path = self.project / name
+        code = path.read_text()
+        found = re.search(test, code, re.DOTALL)[0]
+        copies = [found.replace(numbered, f"{numbered}{number}") for number in range(SUITE)]
+        path.write_text(code.replace(found, "\n".join(copies)))
+        [command] = re.findall(r"^kr dev run -- (.*)$", "\n".join(commands), re.MULTILINE)
+        return self.type(f"kr dev run -- sh -c '{command} && kr dev clients --fail-on warning'")
+
     def use_python(self):
         """An environment for `pip install`."""
         run([sys.executable, "-m", "venv", self.home / "venv"])
@@ -69,6 +84,7 @@ class Examples(unittest.TestCase):
         files, commands = section("pytest")
         self.write(files)
         self.assertIn("1 passed", self.type(*commands))
+        self.assertIn(f"{SUITE} passed", self.as_suite(commands, "test_orders.py", r"def test_.*", "is_delivered"))
 
     def test_faults(self):
         self.use_python()
@@ -81,16 +97,22 @@ class Examples(unittest.TestCase):
         files, commands = section("JUnit")
         self.write(files)
         self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", self.type(*commands))
+        suite = self.as_suite(commands, "src/test/java/OrdersTest.java", r"    @Test.*\n    }\n", "IsDelivered")
+        self.assertIn(f"Tests run: {SUITE}, Failures: 0, Errors: 0, Skipped: 0", suite)
 
     def test_jest(self):
         files, commands = section("Jest")
         self.write(files)
         self.assertRegex(self.type(*commands), r"Tests: +1 passed")
+        suite = self.as_suite(commands, "orders.test.js", r"\ntest\(.*", "is delivered")
+        self.assertRegex(suite, f"Tests: +{SUITE} passed")
 
     def test_go(self):
         files, commands = section("Go")
         self.write(files)
         self.assertRegex(self.type(*commands), r"(?m)^ok\s+example.com/orders")
+        suite = self.as_suite(commands, "orders_test.go", r"func Test.*", "IsDelivered")
+        self.assertRegex(suite, r"(?m)^ok\s+example.com/orders\s+\d")
 
     def test_github_actions(self):
         """The steps of the workflow that are commands, with `kr` in the cache."""

@@ -1,11 +1,13 @@
 //! `kr dev clients`: lists the clients of a cluster with their rates, and with findings about common mistakes.
 
+use std::str::FromStr;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_devcluster::ClientReport;
+use kr_devcluster::{ClientReport, FindingKind};
 use kr_text::duration::parse_duration;
 use kr_text::size::human_bytes;
+use kr_text::wildcard;
 
 use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
@@ -15,7 +17,8 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev clients
   kr dev clients --since 1h -o json
-  kr dev clients --fail-on warning --reset";
+  kr dev clients --fail-on warning --reset
+  kr dev clients --fail-on warning --ignore no-idempotence --ignore 'all:legacy-*'";
 
 /// Arguments of `kr dev clients`.
 #[derive(Debug, Args)]
@@ -31,17 +34,62 @@ pub struct ClientsArgs {
     #[command(flatten)]
     fail_on: FailOnWarningArgs,
 
+    /// Leave out a finding, or `all`, of every client or of those with this client id, in which `*` is any text; may be
+    /// repeated
+    #[arg(long, value_name = "FINDING[:CLIENT]")]
+    ignore: Vec<IgnoredFinding>,
+
     /// Afterwards, forget all findings, counts and disconnected clients
     #[arg(long)]
     reset: bool,
 }
 
+/// Value of `--ignore`.
+#[derive(Clone, Debug)]
+struct IgnoredFinding {
+    /// `None` for all kinds.
+    kind: Option<FindingKind>,
+    /// Pattern for client ids.
+    client: String,
+}
+
+impl FromStr for IgnoredFinding {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (name, client) = text.split_once(':').unwrap_or((text, "*"));
+        let kind = FindingKind::ALL.into_iter().find(|kind| kind.name() == name);
+        if kind.is_none() && !["all", "*"].contains(&name) {
+            let names = FindingKind::ALL.map(FindingKind::name).join(", ");
+            return Err(format!("the findings are {names}; to ignore a client, use all:CLIENT"));
+        }
+        Ok(Self { kind, client: client.to_owned() })
+    }
+}
+
+/// Removes the ignored findings, and returns their number.
+fn remove_ignored(clients: &mut [ClientReport], ignored: &[IgnoredFinding]) -> usize {
+    let mut removed = 0;
+    for client in clients {
+        let before = client.findings.len();
+        for rule in ignored.iter().filter(|rule| wildcard::matches(&rule.client, &client.client_id)) {
+            client.findings.retain(|finding| rule.kind.is_some_and(|kind| kind != finding.id));
+        }
+        removed += before - client.findings.len();
+    }
+    removed
+}
+
 /// Runs `kr dev clients`.
 pub async fn run(args: ClientsArgs, context: &mut Context) -> Result<Exit, CliError> {
     let remote = running(context, &args.name.name(context)?)?;
-    let list = remote.clients(args.since, args.reset).await.map_err(remote_error)?;
+    let mut list = remote.clients(args.since, args.reset).await.map_err(remote_error)?;
+    let ignored = remove_ignored(&mut list.clients, &args.ignore);
     let has_findings = list.clients.iter().any(|client| !client.findings.is_empty());
     let exit = context.show(&Report::of(list.clients))?;
+    if ignored > 0 {
+        context.note(&format!("ignored {}", counted(ignored, "finding")));
+    }
     if list.forgotten > 0 {
         let forgotten = counted(list.forgotten, "disconnected client");
         context.warn(&format!("warning: the cluster has forgotten {forgotten}, because its table was full"));

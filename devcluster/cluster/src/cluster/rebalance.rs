@@ -21,9 +21,15 @@ impl Cluster {
     /// # Errors
     /// Fails if the one group does not exist, or has no coordinator for five seconds.
     pub async fn rebalance(&self, group: Option<&str>) -> Result<Vec<RebalancedGroup>, FaultError> {
-        if let Some(group) = group {
-            return self.rebalance_one(group).await;
-        }
+        let groups = match group {
+            Some(group) => self.rebalance_one(group).await?,
+            None => self.rebalance_all().await,
+        };
+        self.inner.traffic.rebalances_forced(&groups);
+        Ok(groups)
+    }
+
+    async fn rebalance_all(&self) -> Vec<RebalancedGroup> {
         // A broker that is cut off may still consider itself the coordinator of a group.
         let mut snapshots = self.snapshots().await;
         snapshots.order_by_key(|snapshot| std::cmp::Reverse(snapshot.cut_off.len()));
@@ -32,7 +38,7 @@ impl Cluster {
             let forced = force_on(snapshot, None).await.unwrap_or_default();
             groups.extend(forced.into_iter().map(|forced| (forced.group.clone(), forced)));
         }
-        Ok(groups.into_values().collect())
+        groups.into_values().collect()
     }
 
     async fn rebalance_one(&self, group: &str) -> Result<Vec<RebalancedGroup>, FaultError> {

@@ -17,6 +17,8 @@ use kr_wire::time::{Mono, Now};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
+use crate::faults::fault::RebalancedGroup;
+
 /// Maximum number of requests that wait for the reader of a trace.
 const QUEUE_MAX_REQUESTS: usize = 16_384;
 /// Maximum size of their messages. An empty queue accepts any request.
@@ -160,6 +162,12 @@ impl Traffic {
             table.reset(now);
         }
         list
+    }
+
+    /// Records that these groups were made to rebalance, which is no mistake of their members.
+    pub(crate) fn rebalances_forced(&self, groups: &[RebalancedGroup]) {
+        let (mut table, now) = (locked(&self.clients), Clock::of_process().now());
+        groups.iter().for_each(|forced| table.rebalance_forced(&forced.group, now));
     }
 
     fn detail(&self) -> ObservedDetail {

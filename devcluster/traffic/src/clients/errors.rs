@@ -1,20 +1,20 @@
 //! Finding about errors that a client keeps receiving.
 //!
-//! Clients recover from retriable errors by themselves, so these must last for a while. Errors that are a step of the
-//! protocol never count.
+//! Clients recover from retriable errors by themselves, so these must last for a while, and concern the same topic or
+//! group. Errors that are a step of the protocol never count.
 
 use std::time::Duration;
 
 use kr_collections::OrderBy as _;
 use kr_node::ServedRequest;
-use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
+use super::error_kinds::ErrorKind;
 use super::report::{ClientFinding, FindingKind};
 use super::shortened;
 use super::windows::{Peak, seconds};
-use crate::trace::api_name;
+use crate::trace::{api_name, failed_resource};
 
 /// Requests with an error that is not retriable which make a finding.
 const PERMANENT_ERRORS: usize = 5;
@@ -28,19 +28,6 @@ const RUN_PAUSE: Duration = Duration::from_secs(15);
 /// Maximum number of different errors to remember for a client.
 const MAX_ERRORS: usize = 32;
 
-/// Errors that correct clients receive in normal operation.
-const ORDINARY: [ErrorCode; 9] = [
-    ErrorCode::CONCURRENT_TRANSACTIONS,
-    ErrorCode::ELECTION_NOT_NEEDED,
-    ErrorCode::FETCH_SESSION_ID_NOT_FOUND,
-    ErrorCode::INVALID_FETCH_SESSION_EPOCH,
-    ErrorCode::MEMBER_ID_REQUIRED,
-    ErrorCode::REBALANCE_IN_PROGRESS,
-    ErrorCode::STALE_MEMBER_EPOCH,
-    ErrorCode::TOPIC_ALREADY_EXISTS,
-    ErrorCode::UNSTABLE_OFFSET_COMMIT,
-];
-
 /// Way in which a request has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Problem {
@@ -49,11 +36,20 @@ enum Problem {
     Closed(String),
 }
 
+impl Problem {
+    fn is_transient(&self, api_key: i16) -> bool {
+        // A fault rule can also return a retriable error that is otherwise ordinary.
+        matches!(self, Self::Code(code) if code.is_retriable() || ErrorKind::of(api_key, *code) == ErrorKind::Transient)
+    }
+}
+
 /// Requests of one API that had the same problem without a long pause.
 #[derive(Debug)]
 struct ErrorRun {
     api_key: i16,
     problem: Problem,
+    /// Topic, group or other resource of a transient error, if it is known.
+    resource: Option<String>,
     count: usize,
     injected: usize,
     first: Now,
@@ -71,11 +67,9 @@ pub(super) struct Errors {
 
 /// Returns the problems of a request, each with true if a fault rule caused it.
 fn problems(served: &ServedRequest) -> impl Iterator<Item = (Problem, bool)> {
-    let is_negotiation = served.header.api_key == ApiKey::ApiVersions as i16;
     let codes = served.errors.iter().filter_map(move |code| {
         let is_injected = served.rule_that_returned(*code).is_some();
-        let is_ordinary =
-            ORDINARY.contains(code) || is_negotiation && *code == ErrorCode::UNSUPPORTED_VERSION;
+        let is_ordinary = ErrorKind::of(served.header.api_key, *code) == ErrorKind::Ordinary;
         (is_injected || !is_ordinary).then_some((Problem::Code(*code), is_injected))
     });
     let closed = served.reason.as_deref().filter(|_| served.errors.is_empty());
@@ -91,20 +85,37 @@ impl Errors {
     pub(super) fn add(&mut self, served: &ServedRequest, now: Now) {
         self.failed_requests += u64::from(has_problem(served));
         for (problem, is_injected) in problems(served) {
-            self.run_of(served.header.api_key, problem, now).add(is_injected, now);
+            let api_key = served.header.api_key;
+            let resource = match problem {
+                Problem::Code(code) if problem.is_transient(api_key) => failed_resource(served, code),
+                _ => None,
+            };
+            self.run_of(api_key, problem, resource.as_deref().map(shortened), now).add(is_injected, now);
         }
     }
 
     /// Counts a failed request of which only the error codes are known.
     pub(super) fn add_codes(&mut self, api_key: i16, codes: &[ErrorCode], now: Now) {
-        let unusual = || codes.iter().filter(|code| !ORDINARY.contains(code));
+        let unusual = || codes.iter().filter(|code| ErrorKind::of(api_key, **code) != ErrorKind::Ordinary);
         self.failed_requests += u64::from(unusual().next().is_some());
-        unusual().for_each(|code| self.run_of(api_key, Problem::Code(*code), now).add(false, now));
+        for problem in unusual().map(|code| Problem::Code(*code)) {
+            // The resource is unknown, so the request continues the last run with this error.
+            let similar = self.runs.iter().filter(|run| run.api_key == api_key && run.problem == problem);
+            let resource = similar.max_by_key(|run| run.last.mono).and_then(|run| run.resource.clone());
+            self.run_of(api_key, problem, resource, now).add(false, now);
+        }
     }
 
-    fn run_of(&mut self, api_key: i16, problem: Problem, now: Now) -> &mut ErrorRun {
-        if let Some(known) = self.runs.iter().position(|run| run.api_key == api_key && run.problem == problem)
-        {
+    fn run_of(
+        &mut self,
+        api_key: i16,
+        problem: Problem,
+        resource: Option<String>,
+        now: Now,
+    ) -> &mut ErrorRun {
+        let is_same =
+            |run: &ErrorRun| run.api_key == api_key && run.problem == problem && run.resource == resource;
+        if let Some(known) = self.runs.iter().position(is_same) {
             return &mut self.runs[known];
         }
         if self.runs.len() >= MAX_ERRORS {
@@ -114,6 +125,7 @@ impl Errors {
         self.runs.push(ErrorRun {
             api_key,
             problem,
+            resource,
             count: 0,
             injected: 0,
             first: now,
@@ -137,11 +149,10 @@ impl ErrorRun {
         self.injected += usize::from(is_injected);
         self.last = now;
         let span = now.mono - self.first.mono;
-        let is_repeated = match self.problem {
-            Problem::Code(code) if code.is_retriable() => {
-                self.count >= RAPID_ERRORS || self.count >= RETRIABLE_ERRORS && span >= RETRIABLE_SPAN
-            }
-            _ => self.count >= PERMANENT_ERRORS,
+        let is_repeated = if self.problem.is_transient(self.api_key) {
+            self.count >= RAPID_ERRORS || self.count >= RETRIABLE_ERRORS && span >= RETRIABLE_SPAN
+        } else {
+            self.count >= PERMANENT_ERRORS
         };
         if is_repeated {
             self.reported = Some((Peak { count: self.count, span, last: now }, self.injected));
@@ -160,6 +171,7 @@ impl ErrorRun {
                 "correct this cause; the client itself may report only a closed connection",
             ),
         };
+        let resource = self.resource.as_ref().map(|name| format!(" for \"{name}\"")).unwrap_or_default();
         let by_rules =
             if injected > 0 { format!(" ({injected} because of fault rules)") } else { String::new() };
         let advice = if injected == count {
@@ -169,7 +181,7 @@ impl ErrorRun {
         };
         Some(ClientFinding {
             id: FindingKind::RepeatedError,
-            evidence: format!("{count} {requests} in {span} {result}{by_rules}"),
+            evidence: format!("{count} {requests} in {span} {result}{resource}{by_rules}"),
             advice: advice.to_owned(),
             last_seen_ms: peak.last.wall_ms,
         })
@@ -201,6 +213,7 @@ fn advice(code: ErrorCode) -> &'static str {
         ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION | ErrorCode::FENCED_MEMBER_EPOCH => {
             "the member was removed from its group; poll more often than max.poll.interval.ms"
         }
+        ErrorCode::OFFSET_OUT_OF_RANGE => "move to an offset that exists, for example with auto.offset.reset",
         ErrorCode::PRODUCER_FENCED | ErrorCode::INVALID_PRODUCER_EPOCH => {
             "give each instance its own transactional.id, and end transactions within transaction.timeout.ms"
         }

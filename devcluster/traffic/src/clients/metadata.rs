@@ -1,7 +1,8 @@
 //! Finding about clients that repeat Metadata requests at a high rate.
 //!
 //! Only repetitions count. A client that asks for many different topics, or many instances that start at the same time,
-//! make no mistake. The first request after an error does not count either, because a leader may have moved.
+//! make no mistake. The first request after an error does not count either, because a leader may have moved, and
+//! neither do the first ones after the client has changed topics.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -24,6 +25,8 @@ const FREE_REPETITIONS: u8 = 3;
 pub(super) struct AskedMetadata {
     hashes: VecDeque<u64>,
     repetitions: u8,
+    /// Number of changes of topics that the client had requested at the last Metadata request.
+    topic_changes: u64,
 }
 
 /// Repeated Metadata requests of one client.
@@ -32,12 +35,17 @@ pub(super) struct MetadataRepetitions {
     burst: Burst,
     /// Number of failed requests of the client at its last Metadata request.
     failed_requests: u64,
+    /// Number of requests that create, delete or extend topics.
+    pub(super) topic_changes: u64,
 }
 
 impl MetadataRepetitions {
     /// Counts a request with this encoded body. `failed_requests` is the client's total so far.
     pub(super) fn add(&mut self, body: &[u8], asked: &mut AskedMetadata, failed_requests: u64, now: Now) {
         let follows_error = std::mem::replace(&mut self.failed_requests, failed_requests) < failed_requests;
+        if asked.topic_changes != self.topic_changes {
+            *asked = AskedMetadata { topic_changes: self.topic_changes, ..AskedMetadata::default() };
+        }
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(body);
         if !asked.hashes.contains(&hash) {
             asked.hashes.truncate(REMEMBERED - 1);

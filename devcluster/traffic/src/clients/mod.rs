@@ -5,6 +5,7 @@
 
 mod client;
 mod commits;
+mod error_kinds;
 mod errors;
 mod metadata;
 mod producing;
@@ -95,6 +96,11 @@ impl ClientTable {
             Ok(ApiKey::Metadata) => {
                 client.metadata.add(&served.request, &mut conn.metadata, client.errors.failed_requests, now);
             }
+            Ok(ApiKey::CreateTopics | ApiKey::DeleteTopics | ApiKey::CreatePartitions)
+                if !served.has_failed() =>
+            {
+                client.metadata.topic_changes += 1;
+            }
             Ok(
                 ApiKey::OffsetCommit
                 | ApiKey::JoinGroup
@@ -158,12 +164,17 @@ impl ClientTable {
                 self.member_event(
                     key,
                     number,
-                    MemberEvent { group, membership: Membership::Left, reason: None },
+                    MemberEvent { group, membership: Membership::Left, reason: None, subscription: None },
                     now,
                 );
             }
         }
         self.merge_series(number, now);
+    }
+
+    /// Records that a group is made to rebalance, so that its members are not blamed.
+    pub fn rebalance_forced(&mut self, group: &str, now: Now) {
+        self.rebalances.forced(&shortened(group), now.mono);
     }
 
     /// Returns the clients that are connected or were so within `since`, with their findings in that time.
@@ -284,9 +295,12 @@ impl ClientTable {
 
     /// Merges producers with numbered ids, such as Java's `producer-1`, if together they are a producer per record.
     fn merge_series(&mut self, number: ClientNumber, now: Now) {
-        let recent = |client: &ClientStats| {
-            client.producing.single_use.count_within(SINGLE_USE_PRODUCERS.within, now.mono)
+        let Some(topic) =
+            self.clients.get(&number).and_then(|client| client.producing.last_single_use_topic())
+        else {
+            return;
         };
+        let recent = |client: &ClientStats| client.producing.recent_single_uses(topic, now.mono);
         let is_single_use = |client: &&ClientStats| client.connections == 0 && recent(client) > 0;
         let Some(series) =
             self.clients.get(&number).filter(is_single_use).and_then(|client| client.identity.series())

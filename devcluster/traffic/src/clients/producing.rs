@@ -1,9 +1,10 @@
 //! Findings about producers: `acks=0`, no idempotence, and a producer per record.
 //!
 //! A broker cannot see producer objects. It sees connections that carry a single record and are then closed, and the ids
-//! of idempotent producers.
+//! of idempotent producers. These count for each topic, because a suite of tests has a producer for each of its topics.
 
 use std::collections::VecDeque;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
 use kr_node::ServedRequest;
@@ -12,16 +13,29 @@ use kr_wire::batch::BatchHeader;
 use kr_wire::ids::ProducerId;
 use kr_wire::produce::ProduceRequest;
 use kr_wire::time::{Mono, Now};
+use kr_wire::topic_ref::TopicRef;
 
 use super::report::{ClientFinding, FindingKind};
 use super::windows::{Burst, Threshold, seconds};
 
-/// Producers with a single record that make a finding. Tests and shell commands create a few of them.
+/// Producers with a single record for the same topic that make a finding. Tests and shell commands create a few of them.
 pub(super) const SINGLE_USE_PRODUCERS: Threshold = Threshold { count: 10, within: Duration::from_secs(60) };
 /// Maximum lifetime of the connection of such a producer without an id. Clients close idle connections after 20 s or more.
 const SINGLE_USE_LIFETIME: Duration = Duration::from_secs(10);
 /// Number of producer ids to remember, so that a producer with connections to several brokers counts once.
 const KNOWN_PRODUCERS: usize = 32;
+/// Number of topics for which producers with a single record are counted.
+const KNOWN_TOPICS: usize = 32;
+
+/// Hash of the name or id of a topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TopicKey(u64);
+
+impl TopicKey {
+    fn of(topic: &TopicRef) -> Self {
+        Self(BuildHasherDefault::<DefaultHasher>::default().hash_one(topic.to_string()))
+    }
+}
 
 /// Records that one connection has carried.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,7 +43,7 @@ enum Written {
     #[default]
     Nothing,
     /// One record, which was the first of its producer in its partition.
-    FirstRecord(Option<ProducerId>),
+    FirstRecord(TopicKey, Option<ProducerId>),
     More,
 }
 
@@ -62,7 +76,8 @@ pub(super) struct Producing {
     without_idempotence: RiskyRecords,
     /// True if a request had `acks=1`.
     has_leader_acks: bool,
-    pub(super) single_use: Burst,
+    /// Producers with a single record for each topic. The topic of the newest one is last.
+    single_use: Vec<(TopicKey, Burst)>,
     known_producers: VecDeque<ProducerId>,
     /// Time at which the last connection with a single record was closed.
     last_closed: Mono,
@@ -74,10 +89,12 @@ impl Producing {
         let Ok(request) = ProduceRequest::decode(served.header.api_version, &served.request) else {
             return 0;
         };
-        let partitions = request.topics.iter().flat_map(|topic| &topic.partitions);
-        let batches = partitions.filter_map(|partition| BatchHeader::parse(partition.records.as_ref()?).ok());
+        let batches = request.topics.iter().flat_map(|topic| {
+            let batches = topic.partitions.iter().filter_map(|partition| partition.records.as_ref());
+            batches.filter_map(|batch| Some((&topic.topic, BatchHeader::parse(batch).ok()?)))
+        });
         let before = self.records;
-        for batch in batches {
+        for (topic, batch) in batches {
             let count = u64::try_from(batch.count).unwrap_or(0);
             let is_first = matches!(conn.written, Written::Nothing)
                 && count == 1
@@ -86,7 +103,7 @@ impl Producing {
             (conn.acks, conn.is_idempotent) = (request.acks, batch.producer_id.is_some());
             self.add_records(count, conn, now);
             if is_first {
-                conn.written = Written::FirstRecord(batch.producer_id);
+                conn.written = Written::FirstRecord(TopicKey::of(topic), batch.producer_id);
             }
         }
         self.records - before
@@ -109,12 +126,12 @@ impl Producing {
 
     /// Handles a connection that the client has closed.
     pub(super) fn closed(&mut self, conn: ConnWrites, opened: Mono, now: Now) {
-        let Written::FirstRecord(producer) = conn.written else { return };
+        let Written::FirstRecord(topic, producer) = conn.written else { return };
         let new_id = producer.filter(|id| !self.known_producers.contains(id));
         // Connections that overlap may belong to one producer.
         let is_successor = opened >= self.last_closed && now.mono - opened <= SINGLE_USE_LIFETIME;
         if new_id.is_some() || is_successor {
-            self.single_use.add(now, SINGLE_USE_PRODUCERS);
+            self.single_uses_of(topic).add(now, SINGLE_USE_PRODUCERS);
         }
         self.last_closed = now.mono;
         self.known_producers.extend(new_id);
@@ -123,16 +140,41 @@ impl Producing {
         }
     }
 
+    /// Returns the count of a topic, and makes it the newest. Topics with a finding are forgotten last.
+    fn single_uses_of(&mut self, topic: TopicKey) -> &mut Burst {
+        let known = self.single_use.iter().position(|(other, _)| *other == topic);
+        let burst = known.map(|index| self.single_use.remove(index).1).unwrap_or_default();
+        if self.single_use.len() >= KNOWN_TOPICS {
+            let oldest = self.single_use.iter().position(|(_, burst)| burst.peak().is_none());
+            self.single_use.remove(oldest.unwrap_or(0));
+        }
+        self.single_use.push((topic, burst));
+        &mut self.single_use.last_mut().expect("it was just added").1
+    }
+
+    pub(super) fn last_single_use_topic(&self) -> Option<TopicKey> {
+        self.single_use.last().map(|(topic, _)| *topic)
+    }
+
+    /// Returns the number of recent producers that sent a single record to a topic.
+    pub(super) fn recent_single_uses(&self, topic: TopicKey, now: Mono) -> usize {
+        let burst = self.single_use.iter().find(|(other, _)| *other == topic);
+        burst.map_or(0, |(_, burst)| burst.count_within(SINGLE_USE_PRODUCERS.within, now))
+    }
+
     pub(super) fn absorb(&mut self, other: &Self, now: Now) {
         self.records += other.records;
         self.without_acks.add(other.without_acks.count, other.without_acks.last_ms);
         self.without_idempotence.add(other.without_idempotence.count, other.without_idempotence.last_ms);
         self.has_leader_acks |= other.has_leader_acks;
-        self.single_use.absorb(&other.single_use, now, SINGLE_USE_PRODUCERS);
+        for (topic, burst) in &other.single_use {
+            self.single_uses_of(*topic).absorb(burst, now, SINGLE_USE_PRODUCERS);
+        }
     }
 
     pub(super) fn findings(&self) -> impl Iterator<Item = ClientFinding> {
-        let per_record = self.single_use.peak().map(|peak| ClientFinding {
+        let peaks = self.single_use.iter().filter_map(|(_, burst)| burst.peak());
+        let per_record = peaks.max_by_key(|peak| peak.last.mono).map(|peak| ClientFinding {
             id: FindingKind::ProducerPerRecord,
             evidence: format!(
                 "{} producers in {} each connected, sent one record and disconnected",

@@ -3,13 +3,19 @@
 //! A group that grows or shrinks makes no mistake, however often it rebalances. Three patterns count: a member that
 //! leaves and returns while it stays connected, members that are replaced as soon as they have left, and rebalances
 //! without any change of the members. Groups are tracked across clients, because each new member can have another id.
+//!
+//! Rebalances do not count if `kr dev` forces them, if a member subscribes to new topics, or if the group is not one of
+//! consumers: Kafka Connect and MirrorMaker 2 rebalance for each change of a connector.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
+use kr_client::consumer_protocol::decode_subscription;
 use kr_node::ServedRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
+use kr_wire::messages::JoinGroupRequest;
 use kr_wire::time::{Mono, Now};
 
 use super::report::{ClientFinding, FindingKind};
@@ -24,6 +30,10 @@ const REBALANCES: Threshold = Threshold { count: 5, within: Duration::from_secs(
 const REPLACEMENT_PAUSE: Duration = Duration::from_secs(5);
 /// Generations that a change of the members explains. Cooperative assignors need two.
 const GENERATIONS_PER_CHANGE: u8 = 2;
+/// Time in which the members of a group react to a forced rebalance. It covers several heartbeats.
+const FORCED_REBALANCE_TIME: Duration = Duration::from_secs(15);
+/// Number of different subscriptions to remember for a group.
+const KNOWN_SUBSCRIPTIONS: usize = 32;
 /// Maximum number of groups to remember.
 const MAX_GROUPS: usize = 1000;
 
@@ -47,6 +57,8 @@ pub(super) struct MemberEvent {
     pub(super) membership: Membership,
     /// Reason that the client has sent (KIP-800).
     pub(super) reason: Option<String>,
+    /// Hash of the topics with which a classic consumer joins.
+    pub(super) subscription: Option<u64>,
 }
 
 impl MemberEvent {
@@ -68,6 +80,7 @@ impl MemberEvent {
                     _ if has(ErrorCode::MEMBER_ID_REQUIRED) => Membership::Arrived,
                     _ if served.has_failed() => return None,
                     _ if join.member_id.is_empty() => Membership::Arrived,
+                    _ if join.protocol_type.as_str() != "consumer" => return None,
                     ResponseKind::JoinGroup(response) => Membership::Joined(response.generation_id),
                     _ => return None,
                 };
@@ -86,8 +99,16 @@ impl MemberEvent {
             _ => return None,
         };
         let reason = reason.filter(|reason| !reason.is_empty()).map(|reason| shortened(reason));
-        Some(Self { group: shortened(group), membership, reason })
+        let subscription = if let RequestKind::JoinGroup(join) = request { subscription(join) } else { None };
+        Some(Self { group: shortened(group), membership, reason, subscription })
     }
+}
+
+fn subscription(join: &JoinGroupRequest) -> Option<u64> {
+    let topics = decode_subscription(&join.protocols.first()?.metadata).ok()?;
+    // The order of the topics does not matter.
+    let hashes = topics.iter().map(|topic| BuildHasherDefault::<DefaultHasher>::default().hash_one(topic));
+    Some(hashes.fold(0, u64::wrapping_add))
 }
 
 /// Last member that has left a group.
@@ -102,6 +123,9 @@ struct Departure {
 struct GroupHistory {
     last_event: Mono,
     departure: Option<Departure>,
+    /// End of the time in which rebalances are taken to be forced.
+    forced_until: Mono,
+    subscriptions: VecDeque<u64>,
     generation: i32,
     /// Number of further generations that the last change of the members explains.
     explained_generations: u8,
@@ -128,10 +152,16 @@ impl Rebalances {
         is_own: impl Fn(ConnKey) -> bool,
         now: Now,
     ) -> Option<ClientFinding> {
-        let MemberEvent { group, membership, reason } = event;
+        let MemberEvent { group, membership, reason, subscription } = event;
         let history = self.history(&group, now.mono);
-        if matches!(membership, Membership::Arrived | Membership::Left) {
+        let is_new = subscription.is_some_and(|subscription| history.is_new(subscription));
+        let is_forced = now.mono < history.forced_until;
+        if is_new || is_forced || matches!(membership, Membership::Arrived | Membership::Left) {
             history.explained_generations = GENERATIONS_PER_CHANGE;
+        }
+        if is_forced {
+            history.departure = None;
+            return None;
         }
         let (pattern, peak, reason) = match membership {
             Membership::Alive => return None,
@@ -156,6 +186,10 @@ impl Rebalances {
         Some(pattern.finding(&group, peak, reason))
     }
 
+    pub(super) fn forced(&mut self, group: &str, now: Mono) {
+        self.history(group, now).forced_until = now + FORCED_REBALANCE_TIME;
+    }
+
     /// Stores the client that got the last finding of a group, and returns the previous one.
     pub(super) fn blame(&mut self, group: &str, client: ClientNumber) -> Option<ClientNumber> {
         self.0.get_mut(group)?.blamed.replace(client)
@@ -175,6 +209,16 @@ impl Rebalances {
 }
 
 impl GroupHistory {
+    /// Returns true if no member has had this subscription recently, and remembers it.
+    fn is_new(&mut self, subscription: u64) -> bool {
+        let is_new = !self.subscriptions.contains(&subscription);
+        if is_new {
+            self.subscriptions.truncate(KNOWN_SUBSCRIPTIONS - 1);
+            self.subscriptions.push_front(subscription);
+        }
+        is_new
+    }
+
     fn joined(&mut self, generation: i32, now: Now) -> Option<Peak> {
         if std::mem::replace(&mut self.generation, generation) != generation {
             self.unexplained_peak = None;

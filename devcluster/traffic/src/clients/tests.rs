@@ -12,17 +12,20 @@ use crate::samples::{produce, served, text};
 
 const NODE: NodeId = NodeId(1);
 
-/// Table with a clock, and the client id of the next requests.
+/// Table with a clock, and the properties of the next requests.
 struct Bench {
     table: ClientTable,
     now: Now,
     client_id: String,
+    topic: String,
+    protocol_type: &'static str,
 }
 
 impl Bench {
     fn new() -> Self {
         let now = Now { mono: Mono(3_600_000_000), wall_ms: 1_700_000_000_000 };
-        Self { table: ClientTable::default(), now, client_id: "app".to_owned() }
+        let (client_id, topic) = ("app".to_owned(), "orders".to_owned());
+        Self { table: ClientTable::default(), now, client_id, topic, protocol_type: "consumer" }
     }
 
     fn wait(&mut self, ms: u64) {
@@ -61,6 +64,9 @@ impl Bench {
 
     fn join(&mut self, conn: u64, generation: i32) {
         let request = JoinGroupRequest::default().with_group_id(text("g")).with_member_id(text("m"));
+        let topics = kr_client::consumer_protocol::encode_subscription(&[self.topic.as_str().into()]);
+        let protocol = join_group_request::JoinGroupRequestProtocol::default().with_metadata(topics.into());
+        let request = request.with_protocol_type(text(self.protocol_type)).with_protocols(vec![protocol]);
         self.add(
             conn,
             served(request, Some(JoinGroupResponse::default().with_generation_id(generation).into())),
@@ -103,6 +109,13 @@ fn repeated(times: u64, pause_ms: u64, step: impl Fn(&mut Bench, u64)) -> Bench 
 fn metadata(topic: &str) -> MetadataRequest {
     MetadataRequest::default()
         .with_topics(Some(vec![MetadataRequestTopic::default().with_name(Some(text(topic)))]))
+}
+
+fn unknown_topic(name: &str) -> ServedRequest {
+    let topic = metadata_response::MetadataResponseTopic::default()
+        .with_name(Some(text(name)))
+        .with_error_code(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0);
+    served(metadata(name), Some(MetadataResponse::default().with_topics(vec![topic]).into()))
 }
 
 #[test]
@@ -269,11 +282,82 @@ fn members_that_replace_each_other_are_one_finding_unless_they_pause() {
 
 #[test]
 fn rebalances_without_a_change_of_members_are_a_loop() {
-    let bench = repeated(6, 1000, |bench, index| bench.join(1, index as i32 + 1));
+    let bench = repeated(8, 1000, |bench, index| bench.join(1, index as i32 + 1));
     assert_eq!(
         bench.evidence(),
         "group \"g\" rebalanced 6 times in 5.0 s although its members stayed the same"
     );
+}
+
+#[test]
+fn rebalances_with_a_cause_are_no_loop() {
+    let findings = |cause: fn(&mut Bench, u64)| {
+        let step = |bench: &mut Bench, index| {
+            cause(bench, index);
+            bench.join(1, index as i32 + 1);
+        };
+        repeated(20, 1000, step).findings()
+    };
+    assert_eq!(findings(|bench, _| bench.protocol_type = "connect"), []);
+    assert_eq!(findings(|bench, index| bench.topic = format!("new-{index}")), []);
+    assert_eq!(findings(|bench, _| bench.table.rebalance_forced("g", bench.now)), []);
+    assert_eq!(findings(|bench, index| bench.topic = format!("known-{}", index % 2)), [RebalanceLoop]);
+}
+
+#[test]
+fn tests_with_a_topic_and_a_producer_each_have_no_findings() {
+    for is_numbered in [true, false] {
+        let bench = repeated(100, 100, |bench, index| {
+            let topic = format!("test-{index}");
+            bench.client_id = "admin".to_owned();
+            bench.send(0, CreateTopicsRequest::default());
+            (0..3).for_each(|_| bench.send(0, MetadataRequest::default()));
+            bench.add(0, unknown_topic(&topic));
+            bench.client_id = if is_numbered { format!("producer-{index}") } else { "rdkafka".to_owned() };
+            let RequestKind::Produce(mut request) = produce(-1, &[b"a"], Some((index as i64, 0))) else {
+                panic!()
+            };
+            request.topic_data[0].name = text(&topic);
+            bench.send(1 + index, request);
+            bench.close(1 + index);
+        });
+        assert_eq!(bench.findings(), []);
+    }
+}
+
+#[test]
+fn retriable_error_for_one_topic_is_found_among_others() {
+    let bench = repeated(10, 1000, |bench, index| {
+        bench.add(1, unknown_topic("typo"));
+        bench.add(1, unknown_topic(&format!("new-{index}")));
+    });
+    assert_eq!(
+        bench.evidence(),
+        "10 Metadata requests in 9.0 s failed with UNKNOWN_TOPIC_OR_PARTITION for \"typo\""
+    );
+}
+
+#[test]
+fn errors_that_answer_a_question_are_no_finding() {
+    let cases: [(RequestKind, ErrorCode); 8] = [
+        (ConsumerGroupDescribeRequest::default().into(), ErrorCode::GROUP_ID_NOT_FOUND),
+        (ConsumerGroupDescribeRequest::default().into(), ErrorCode::UNSUPPORTED_VERSION),
+        (DescribeGroupsRequest::default().into(), ErrorCode::GROUP_ID_NOT_FOUND),
+        (DeleteGroupsRequest::default().into(), ErrorCode::GROUP_ID_NOT_FOUND),
+        (DeleteTopicsRequest::default().into(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+        (CreatePartitionsRequest::default().into(), ErrorCode::INVALID_PARTITIONS),
+        (DescribeAclsRequest::default().into(), ErrorCode::SECURITY_DISABLED),
+        (LeaveGroupRequest::default().into(), ErrorCode::UNKNOWN_MEMBER_ID),
+    ];
+    for (request, code) in cases {
+        assert_eq!(
+            repeated(60, 200, |bench, _| bench.fail(1, request.clone(), code)).findings(),
+            [],
+            "{code:?}"
+        );
+        let of_other_api = repeated(60, 200, |bench, _| bench.fail(1, EndTxnRequest::default(), code));
+        assert_eq!(of_other_api.findings(), [RepeatedError], "{code:?}");
+    }
 }
 
 #[test]
@@ -307,6 +391,8 @@ fn errors_are_a_finding_if_they_last_and_are_not_part_of_the_protocol() {
     assert_eq!(findings(20, 100, ErrorCode::NOT_COORDINATOR), [], "a failover");
     assert_eq!(findings(100, 60_000, ErrorCode::NOT_COORDINATOR), [], "a failover now and then");
     assert_eq!(findings(500, 20, ErrorCode::CONCURRENT_TRANSACTIONS), []);
+    assert_eq!(findings(8, 100, ErrorCode::OFFSET_OUT_OF_RANGE), [], "a reset of several partitions");
+    assert_eq!(findings(50, 1, ErrorCode::OFFSET_OUT_OF_RANGE), [RepeatedError]);
 }
 
 #[test]

@@ -126,6 +126,20 @@ pub(crate) fn api_name(key: i16) -> Option<&'static str> {
     api::row(key).map(|row| row.name)
 }
 
+/// Returns the lowest name of a topic, group or other resource that has failed with this error. Large responses are
+/// not read, because the table of clients calls this on the thread of a node.
+pub(crate) fn failed_resource(served: &ServedRequest, code: ErrorCode) -> Option<String> {
+    const MAX_RESPONSE_BYTES: usize = 16 << 10;
+    if served.response_bytes() > MAX_RESPONSE_BYTES {
+        return None;
+    }
+    let mut redactor = Redactor::new(&served.topic_names, served.listener == Listener::Broker, false);
+    let response = redactor.json(served.decoded_response()?.tree(served.header.api_version));
+    let failed =
+        items::items(&response).into_iter().filter(|item| item.number("error_code") == Some(code.0.into()));
+    failed.filter_map(|item| item.name).min().map(str::to_owned)
+}
+
 fn errors(served: &ServedRequest, response: &Value) -> Vec<RequestError> {
     let error = |code: ErrorCode, item, message| RequestError {
         name: code.name().to_owned(),
