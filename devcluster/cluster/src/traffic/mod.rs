@@ -166,7 +166,7 @@ impl Traffic {
 
     /// Records that these groups were made to rebalance, which is no mistake of their members.
     pub(crate) fn rebalances_forced(&self, groups: &[RebalancedGroup]) {
-        let (mut table, now) = (locked(&self.clients), Clock::of_process().now());
+        let (mut table, now) = (locked(&self.clients), Clock::now());
         groups.iter().for_each(|forced| table.rebalance_forced(&forced.group, now));
     }
 
