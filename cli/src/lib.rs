@@ -23,6 +23,7 @@ mod hint;
 pub mod input;
 pub mod io;
 pub mod journal;
+mod kafka_scripts;
 mod mistyped;
 pub mod output;
 mod output_schema;
@@ -70,7 +71,11 @@ pub const PROGRAM: Program = Program { tree: tree::full, run_line, run_nested };
 
 /// Runs one command until it ends. All its output has been written when this function returns.
 pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, mut io: Io) -> Exit {
-    let args = mistyped::help_as_option(args.into_iter().collect());
+    let args: Vec<OsString> = args.into_iter().collect();
+    if let Some(script) = args.first().and_then(|program| kafka_scripts::Script::named(program)) {
+        return script.run(&args[1..], PROGRAM, environment, io);
+    }
+    let args = mistyped::help_as_option(args);
     if let Some(exit) = complete::respond(&args, &environment, &mut io) {
         return exit;
     }

@@ -4,6 +4,8 @@
 mod acls;
 #[path = "dev/cluster_file.rs"]
 mod cluster_file;
+#[path = "dev/container.rs"]
+mod container;
 #[path = "dev/denials.rs"]
 mod denials;
 #[path = "dev/documents.rs"]
@@ -18,6 +20,8 @@ mod fixture;
 mod hints;
 #[path = "dev/interchange.rs"]
 mod interchange;
+#[path = "dev/kafka_scripts.rs"]
+mod kafka_scripts;
 #[path = "dev/nodes.rs"]
 mod nodes;
 #[path = "dev/partial_rights.rs"]

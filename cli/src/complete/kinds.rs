@@ -238,6 +238,7 @@ mod tests {
 
     /// Arguments that take free text, a new name or a generated id, although their placeholder can stand for a name.
     const FREE_TEXT: &[&str] = &[
+        "--cluster-id",
         "--controller-ids",
         "--expect-cluster-id",
         "--header",

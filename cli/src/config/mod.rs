@@ -310,6 +310,11 @@ impl Config {
         Err(CliError::usage(message).hint("use only one of them, or select the brokers with -b"))
     }
 
+    /// Adds a client property that all other sources override.
+    pub(crate) fn add_default(&mut self, key: &str, value: SourcedValue<String>) {
+        self.properties.insert(0, Property { key: key.to_owned(), value });
+    }
+
     /// Returns the unresolved properties from context, environment and options, in increasing order of precedence.
     pub fn properties(&self) -> impl Iterator<Item = (&str, &SourcedValue<String>)> {
         self.properties.iter().map(|property| (property.key.as_str(), &property.value))

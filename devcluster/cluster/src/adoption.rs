@@ -192,8 +192,14 @@ impl Adoption {
         self.replace_earlier()?;
         let others = ports_of_other_clusters(self.cluster_dir.root(), &self.state.name);
         let hosts = std::mem::take(&mut self.hosts);
-        let reserved =
-            Reserved { state: self.state.clone(), hosts, seed: None, is_new: false, has_free_ports: true };
+        let reserved = Reserved {
+            state: self.state.clone(),
+            hosts,
+            seed: None,
+            users: Vec::new(),
+            is_new: false,
+            has_free_ports: true,
+        };
         up::start(self.cluster_dir.clone(), self.lock.clone(), reserved, &others, Instant::now()).await
     }
 

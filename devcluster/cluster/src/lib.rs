@@ -9,6 +9,7 @@
 //! (ports and limits), `secure`, `faults`, `traffic`, `nodes` (threads and their owner), `cluster` (the handle and its
 //! control socket) and `chaos`.
 
+mod address_map;
 mod adoption;
 mod chaos;
 mod cluster;
@@ -36,6 +37,7 @@ pub use kr_node::{
 };
 pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
+pub use crate::address_map::address_map;
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
 pub use crate::chaos::run::{Chaos, ChaosEvent, ChaosSummary};
 pub use crate::chaos::schedule::{ChaosKind, Schedule, Step};
@@ -68,7 +70,8 @@ pub use crate::secure::{
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::spec::secure_mode::{ADMIN, ANONYMOUS, CertificateDefect, SecureMode};
 pub use crate::spec::{
-    BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, profile_name,
+    BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, parse_cluster_id,
+    profile_name,
 };
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};

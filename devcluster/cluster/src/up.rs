@@ -10,6 +10,7 @@ use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 use kr_node::{Listeners, Profile, Seed};
 use kr_server::{DeferredSyncs, FlushPool, Syncs};
+use kr_wire::metadata_records::MetadataRecord;
 use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
 
@@ -140,7 +141,12 @@ async fn plan_and_start(
     }
     let hosts = reserve_ports_with_retry(&plan, &others).await?;
     let has_free_ports = plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
-    let reserved = Reserved { state: plan.state, hosts, seed, is_new: observed.is_none(), has_free_ports };
+    let credentials = |(name, password): (&String, &String)| {
+        kr_node::scram_records(name, password, &rand::random::<[u8; 16]>())
+    };
+    let users = spec.scram_users.iter().flat_map(credentials).collect();
+    let reserved =
+        Reserved { state: plan.state, hosts, seed, users, is_new: observed.is_none(), has_free_ports };
     start(cluster_dir.clone(), lock, reserved, &others, started).await
 }
 
@@ -204,6 +210,8 @@ pub(crate) struct Reserved {
     pub(crate) state: State,
     pub(crate) hosts: Vec<Host>,
     pub(crate) seed: Option<Arc<Seed>>,
+    /// SCRAM credentials that a new cluster begins with.
+    pub(crate) users: Vec<MetadataRecord>,
     /// True if no node has a directory yet.
     pub(crate) is_new: bool,
     /// True if the brokers got any free ports instead of the usual ones.
@@ -214,7 +222,7 @@ pub(crate) struct Reserved {
 pub(crate) async fn start(
     cluster_dir: ClusterDir,
     lock: ClusterLock,
-    Reserved { mut state, hosts, seed, is_new, has_free_ports }: Reserved,
+    Reserved { mut state, hosts, seed, users, is_new, has_free_ports }: Reserved,
     others: &BTreeMap<u16, String>,
     started: Instant,
 ) -> Result<Cluster, UpError> {
@@ -226,7 +234,8 @@ pub(crate) async fn start(
     if state.secure == Some(SecureMode::Oauth) {
         state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
     }
-    let settings = secure::prepare(&cluster_dir, &state)?;
+    let mut settings = secure::prepare(&cluster_dir, &state)?;
+    settings.first_records.splice(..0, users);
     let listeners = properties::listeners(&settings.properties)?;
     check_stores(&listeners)?;
     let socket = publish(&cluster_dir, &mut state)?;
@@ -261,7 +270,6 @@ pub(crate) async fn start(
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
-    let lock = Mutex::new(Some(lock));
     let inner = Arc::new(Inner {
         cluster_dir,
         state,
@@ -273,7 +281,7 @@ pub(crate) async fn start(
         fault_rules,
         unused_rules: Default::default(),
         traffic,
-        lock,
+        lock: Mutex::new(Some(lock)),
         ended,
         replication,
         reshaping: tokio::sync::Mutex::default(),

@@ -2,8 +2,10 @@
 //!
 //! [`export`] writes a local cluster for Apache Kafka. [`Import`] creates a local cluster from Apache Kafka's log
 //! directories. [`Snapshots`] keeps named copies of local clusters, and [`ForeignSettings`] reads the properties of
-//! a broker. All only read their source, and none opens a connection.
+//! a broker. [`Container`] makes a cluster take the place of a broker in a container. All only read their source, and
+//! none opens a connection.
 
+mod container;
 mod copy;
 mod detach;
 mod error;
@@ -16,6 +18,7 @@ mod snapshots;
 mod tests;
 mod voters;
 
+pub use crate::container::{Container, ContainerCluster, StorageFormat, jaas_file, ready_lines};
 pub use crate::copy::Transfer;
 pub use crate::error::InterchangeError;
 pub use crate::export::{ExportFormat, Exported, export};

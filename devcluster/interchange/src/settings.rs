@@ -39,7 +39,8 @@ impl ForeignSettings {
             .map_err(|error| refused(format!("{error}: {}", error.source)))?;
         let broker =
             nodes.iter().find(|node| node.get("process.roles") != Some("controller")).or(nodes.first());
-        let settings = broker.map(Self::sort).transpose()?.unwrap_or_default();
+        let settings =
+            broker.map(|broker| Self::sort(broker, is_deployment_property)).transpose()?.unwrap_or_default();
         if settings.properties.is_empty() && settings.own.is_empty() && settings.unresolved.is_empty() {
             return Err(refused(format!("{} has no settings of a broker", path.display())));
         }
@@ -52,15 +53,16 @@ impl ForeignSettings {
     /// Fails if a value is invalid.
     pub fn of_variables(mut variables: Variables) -> Result<Self, InterchangeError> {
         variables.retain(|_, value| !value.is_empty());
-        Self::sort(&Properties::of_variables("the environment", variables))
+        Self::sort(&Properties::of_variables("the environment", variables), is_deployment_property)
     }
 
-    fn sort(found: &Properties) -> Result<Self, InterchangeError> {
+    /// Sorts settings. Those for which `is_own` is true are skipped, whatever their value.
+    pub(crate) fn sort(found: &Properties, is_own: fn(&str) -> bool) -> Result<Self, InterchangeError> {
         let mut settings = Self { source: found.name.clone(), ..Self::default() };
         for (key, _) in found.entries() {
             let value = found.get(key).unwrap_or_default();
             let skipped = match kr_node::check_property(key, value) {
-                _ if is_deployment_property(key) => &mut settings.own,
+                _ if is_own(key) => &mut settings.own,
                 Err(None) => &mut settings.unknown,
                 _ if has_placeholder(value) => &mut settings.unresolved,
                 Err(Some(reason)) => {

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use kr_collections::CollectMap as _;
-use kr_interchange::ForeignSettings;
+use kr_interchange::{ForeignSettings, InterchangeError};
+use kr_text::env_file::Variables;
 
 use super::set_option::Property;
 use super::transfer::interchange_error;
@@ -15,7 +16,7 @@ pub struct ForeignSettingsArgs {
     /// Take the properties of every node from a server.properties, an env file or a Compose file, except ids,
     /// directories, listeners and logins; may be repeated
     #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
+    pub(super) server_properties: Vec<PathBuf>,
 
     /// Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
     #[arg(long)]
@@ -25,16 +26,13 @@ pub struct ForeignSettingsArgs {
 impl ForeignSettingsArgs {
     /// Reads the sources. Returns their properties, of which later ones override earlier ones.
     pub(super) fn read(&self, context: &mut Context) -> Result<Vec<Property>, CliError> {
-        let variables =
-            context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let variables = variables.collect_map();
+        let variables = variables(context);
         let mut sources: Vec<_> =
             self.server_properties.iter().map(|path| ForeignSettings::of_file(path, &variables)).collect();
         sources.extend(self.from_env.then(|| ForeignSettings::of_variables(variables)));
         let mut properties = Vec::new();
         for settings in sources {
-            let settings =
-                settings.map_err(|error| CliError { kind: Kind::Usage, ..interchange_error(error) })?;
+            let settings = settings.map_err(settings_error)?;
             report(&settings, context);
             properties.extend(settings.properties.into_iter().map(|(key, value)| Property {
                 node: None,
@@ -46,7 +44,18 @@ impl ForeignSettingsArgs {
     }
 }
 
-fn report(settings: &ForeignSettings, context: &mut Context) {
+/// Returns the environment variables of the command.
+pub(super) fn variables(context: &Context) -> Variables {
+    context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
+}
+
+/// Converts an error in the settings of a broker.
+pub(super) fn settings_error(error: InterchangeError) -> CliError {
+    CliError { kind: Kind::Usage, ..interchange_error(error) }
+}
+
+/// Prints the number of settings that are used, and the names of the others.
+pub(super) fn report(settings: &ForeignSettings, context: &mut Context) {
     context.note(&format!(
         "using {} from {}",
         counted(settings.properties.len(), "setting"),

@@ -9,6 +9,7 @@ mod chaos;
 mod clients;
 mod cluster_file;
 mod clusters;
+mod container;
 mod degrade;
 mod detach;
 mod down;
@@ -155,6 +156,7 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
         port: seeded.port,
         metadata: Some(seeded.metadata),
         copy_of: seeded.cluster_id,
+        container: false,
         ephemeral: false,
         fresh: true,
         detach: seeded.detach,

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 
 use kr_collections::CollectMap as _;
 use kr_devcluster::{
-    AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_feature_level, too_few_brokers,
-    without_effect,
+    AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_cluster_id, parse_feature_level,
+    too_few_brokers, without_effect,
 };
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
 
@@ -42,6 +42,10 @@ pub struct ShapeArgs {
     /// Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
     #[arg(long, value_name = "IDS")]
     pub controller_ids: Option<BrokerSet>,
+
+    /// Id of a new cluster [default: a random one]
+    #[arg(long, value_name = "ID", value_parser = parse_cluster_id, allow_hyphen_values = true, conflicts_with = "snapshot")]
+    pub cluster_id: Option<String>,
 
     /// Kind of metadata quorum of a new cluster [default: static]
     #[arg(long, value_enum, value_name = "KIND")]
@@ -180,6 +184,7 @@ impl ShapeArgs {
             node_ids: sorted_ids(self.node_ids.as_ref()),
             controller_ids: sorted_ids(self.controller_ids.as_ref()),
             feature_levels: self.feature_levels().into_iter().collect_map(),
+            copy_of: self.cluster_id.clone(),
             log_dirs: self.log_dirs,
             racks: self.racks.clone(),
             listen: self.listen,

@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State};
+use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State, address_map};
 use kr_text::duration::parse_duration;
 
 use super::cluster_file::FileArgs;
 use super::clusters::{NameArgs, READY_TIMEOUT, existing, ready_timeout, running, take_signals};
+use super::container;
 use super::detach;
 use super::foreground::StatusLine;
 use super::launch::{Launch, abandon, serve, start};
@@ -45,6 +46,11 @@ pub struct UpArgs {
     #[arg(long, value_name = "ID", requires = "metadata", hide = true)]
     pub copy_of: Option<String>,
 
+    /// Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every
+    /// address, and keep no settings of earlier starts
+    #[arg(long, conflicts_with_all = ["snapshot", "metadata", "from_env"])]
+    pub container: bool,
+
     /// Delete the cluster when it stops
     #[arg(long)]
     pub ephemeral: bool,
@@ -75,7 +81,7 @@ impl UpArgs {
             fresh: self.fresh,
             // The supervisor of a detached cluster runs in another directory.
             metadata: self.metadata.clone().map(|path| std::path::absolute(&path).unwrap_or(path)),
-            copy_of: self.copy_of.clone(),
+            copy_of: self.copy_of.clone().or_else(|| self.shape.cluster_id.clone()),
             ..self.shape.spec(self.name.as_str())
         };
         Launch {
@@ -93,12 +99,16 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if !args.detach {
         warn_of_visible_secrets(&args.shape.set, context);
     }
+    let container = args.container.then(|| container::read(&mut args.shape.foreign, context)).transpose()?;
     args.shape.resolve(context)?;
     let files = match args.shape.snapshot {
         Some(_) => args.files.read(false, context)?,
         None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
     };
-    let launch = args.launch();
+    let mut launch = args.launch();
+    if let Some(container) = container {
+        launch.spec = container::plan(container, launch.spec, context)?;
+    }
     if args.detach {
         let mut ready = detach::start_supervisor(&launch, context, began).await?;
         if let Some(files) = files {
@@ -143,6 +153,9 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
     }
     warn_of_wrong_certificate(state.wrong_certificate, context);
     let exit = context.show(&Report::of(vec![ready.clone()]))?;
+    if args.container {
+        container::print_ready_lines(&state, context)?;
+    }
     warn_of_other_target(&ready, context);
     // Another process may stop the cluster as soon as it is announced.
     if let Ok(remote) = running(context, &ready.name)
@@ -163,6 +176,7 @@ pub(super) fn register_context(
     let login = Login::read(cluster_dir, state, ADMIN).map_err(up_error)?;
     let mut properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
     properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
+    properties.extend(address_map(state));
     let flag = context.global.config.as_deref();
     match register_dev_context(&context.environment, flag, &state.name, &servers, &properties) {
         Ok(registered) => Ok(Some(registered.context)),

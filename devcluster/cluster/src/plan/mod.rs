@@ -156,6 +156,8 @@ pub fn plan(
     taken: &BTreeSet<u16>,
     new_id: String,
 ) -> Result<Plan, PlanError> {
+    let replaced = observed.filter(|_| spec.replaces_settings).map(|state| without_settings(state, spec));
+    let observed = replaced.as_ref().or(observed);
     let listeners = listeners(spec, observed)?.brokers;
     let listed_port =
         Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
@@ -176,6 +178,13 @@ pub fn plan(
     {
         plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
     }
+    // The metadata log of a dynamic quorum has the addresses of its voters.
+    if let Some(port) =
+        spec.controller_port.filter(|_| !observed.is_some_and(|state| state.has_dynamic_quorum))
+    {
+        let rules = plan.nodes.iter_mut().filter_map(|planned| planned.controller_port.as_mut());
+        rules.for_each(|rule| *rule = PortRule::From(port));
+    }
     plan.set_node_properties(spec)?;
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
@@ -193,6 +202,20 @@ pub fn plan(
         }
         _ => Ok(plan),
     }
+}
+
+/// Returns a cluster without the settings of its earlier runs, and with the ports and racks of the options.
+fn without_settings(state: &State, spec: &Spec) -> State {
+    let mut state = State { profile: Profile::default(), registry_port: None, ..state.clone() };
+    state.properties.clear();
+    state.node_properties.clear();
+    for (index, broker) in (0..).zip(state.nodes.iter_mut().filter(|node| node.roles.is_broker())) {
+        let port = spec.port.filter(|first| *first != 0).and_then(|first| first.checked_add(index));
+        broker.broker_port = port.unwrap_or(broker.broker_port);
+        broker.listener_ports.clear();
+        broker.rack = rack(&spec.racks, index.into());
+    }
+    state
 }
 
 fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, PlanError> {
@@ -469,6 +492,17 @@ mod tests {
         assert_eq!(plan.state.properties.len(), 2);
         assert_eq!(plan.nodes[2].broker_port, Some(PortRule::Exactly(9094)));
         assert_eq!(state_after(plan).nodes, state.nodes);
+    }
+
+    #[test]
+    fn replaced_settings_keep_only_identity_and_nodes() {
+        let first = Spec { properties: [("num.partitions".to_owned(), "4".to_owned())].into(), ..spec() };
+        let state = state_after(fresh(&first).expect("a plan"));
+        let again = Spec { replaces_settings: true, port: Some(7000), controller_port: Some(8000), ..spec() };
+        let after =
+            state_after(plan(&again, None, Some(&state), &BTreeSet::new(), String::new()).expect("a plan"));
+        assert_eq!((after.cluster_id.as_str(), after.properties.len()), ("new", 0));
+        assert_eq!((after.nodes[2].broker_port, after.nodes[0].controller_port), (7002, 8000));
     }
 
     #[test]

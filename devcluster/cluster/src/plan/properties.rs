@@ -12,9 +12,10 @@ use crate::plan::error::PlanError;
 use crate::state_file::State;
 
 /// Properties that the cluster sets for each node itself, each with the option that influences it.
-const OWN: [(&str, &str); 9] = [
+const OWN: [(&str, &str); 10] = [
     ("broker.id", "--node-ids"),
     ("broker.rack", "--racks"),
+    ("cluster.id", "--cluster-id"),
     ("controller.quorum.bootstrap.servers", "--controllers"),
     ("controller.quorum.voters", "--controllers"),
     ("log.dir", "--log-dirs"),

@@ -107,6 +107,9 @@ fn other_address(spec: &Spec, state: &State) -> Option<(String, String)> {
 /// Returns the first option for ids or feature levels that does not match a cluster, and the current value. These options
 /// apply only when it is created.
 pub(crate) fn differing_first_option(spec: &Spec, state: &State) -> Option<(String, String)> {
+    if let Some(id) = spec.copy_of.as_ref().filter(|id| **id != state.cluster_id) {
+        return Some((format!("--cluster-id {id}"), format!(" with the id {}", state.cluster_id)));
+    }
     let brokers = listed(state.brokers().map(|node| node.id));
     let controllers = listed(state.controllers().map(|node| node.id));
     for (option, wanted, what, has) in [

@@ -7,6 +7,7 @@ use kr_client::options::{Secret, jaas};
 
 use super::certificates::{self, CERTIFICATE, KEY, KEYSTORE};
 use super::files::{self, SecurityDir};
+use crate::address_map::address_map;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::spec::secure_mode::{ADMIN, ANONYMOUS, SecureMode};
@@ -280,6 +281,7 @@ fn text(path: &Path) -> String {
 pub fn admin_options(cluster_dir: &ClusterDir, state: &State) -> Result<Options, UpError> {
     let mut options = Options { client_id: "kr-dev".to_owned(), ..Options::default() };
     let mut properties = vec![("bootstrap.servers", state.bootstrap())];
+    properties.extend(address_map(state));
     if let Some(login) = Login::read(cluster_dir, state, ADMIN)? {
         properties.extend(login.librdkafka());
         // The certificate may be wrong on purpose. The cluster holds these loopback ports even while a node is down.

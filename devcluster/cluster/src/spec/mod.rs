@@ -73,6 +73,8 @@ pub struct Spec {
     pub racks: Vec<String>,
     /// Port of the first broker; the next brokers have the next ports. 0 selects any free ports.
     pub port: Option<u16>,
+    /// Port of the first controller, if it is free; the others take the next free ones.
+    pub controller_port: Option<u16>,
     /// Address on which brokers listen in addition to 127.0.0.1 and ::1. Applies to this run only.
     pub listen: Option<IpAddr>,
     /// Address for clients that do not connect through 127.0.0.1 or ::1. Applies to this run only.
@@ -99,12 +101,16 @@ pub struct Spec {
     pub ephemeral: bool,
     /// True if existing data is deleted before the start.
     pub fresh: bool,
+    /// True if an existing cluster keeps no properties, ports, racks, profile or registry of its earlier runs.
+    pub replaces_settings: bool,
+    /// Passwords of the SCRAM users of a new cluster, by name.
+    pub scram_users: BTreeMap<String, String>,
     /// Topics to create if they do not exist.
     pub topics: Vec<TopicSpec>,
     /// Metadata snapshot that a new cluster begins with: its brokers, racks, topics, configurations, users, ACLs and
     /// quotas.
     pub metadata: Option<PathBuf>,
-    /// Id of the cluster that a new cluster is a copy of. The copy gets the same id.
+    /// Id of a new cluster. It counts as a copy, because another cluster may have the same id.
     pub copy_of: Option<String>,
 }
 
@@ -188,6 +194,15 @@ pub fn profile_name(profile: Profile) -> &'static str {
 pub fn is_valid_name(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     (1..=64).contains(&name.len()) && name.chars().all(allowed) && !name.starts_with(['.', '-'])
+}
+
+/// Returns the text if it can be the id of a cluster. Kafka generates UUIDs, but accepts other ids.
+pub fn parse_cluster_id(text: &str) -> Result<String, String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.=".contains(c);
+    match (1..=64).contains(&text.len()) && text.chars().all(is_allowed) {
+        true => Ok(text.to_owned()),
+        false => Err("a cluster id has 1 to 64 letters, digits, dots, dashes and underscores".to_owned()),
+    }
 }
 
 #[cfg(test)]

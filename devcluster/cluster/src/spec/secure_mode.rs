@@ -57,7 +57,8 @@ impl SecureMode {
         }
     }
 
-    pub(crate) fn protocol(self) -> SecurityProtocol {
+    /// Returns the security protocol of the listener.
+    pub fn protocol(self) -> SecurityProtocol {
         if self.mechanism().is_some() { SecurityProtocol::SaslSsl } else { SecurityProtocol::Ssl }
     }
 

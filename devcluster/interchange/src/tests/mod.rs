@@ -1,5 +1,6 @@
 //! Tests of imports and exports, with log directories that are written here as Apache Kafka writes them.
 
+mod container;
 mod export;
 mod import;
 mod recorded;

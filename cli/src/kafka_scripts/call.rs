@@ -1,0 +1,197 @@
+//! One call of a script: its connection, and the commands of `kr` that it runs.
+
+use std::ffi::OsString;
+use std::pin::Pin;
+use std::time::{Duration, Instant};
+
+use kr_interchange::jaas_file;
+use kr_kafka::jaas;
+use kr_ops::error::Kind;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use super::options::ScriptOptions;
+use crate::args::GlobalArgs;
+use crate::config::{Config, SourcedValue, ValueSource, split};
+use crate::context::Context;
+use crate::error::{CliError, Exit};
+use crate::io::CapturedOutput;
+use crate::output::Format;
+
+/// Default of `default.api.timeout.ms`, the time for which Kafka's tools try to reach a broker. Init containers rely on it.
+const API_TIMEOUT: Duration = Duration::from_secs(60);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Result of a script.
+pub(super) type ScriptRun<'a> = Pin<Box<dyn Future<Output = Result<(), ScriptError>> + 'a>>;
+
+/// Reason why a script failed.
+pub(super) enum ScriptError {
+    /// A command has printed its failures. This is the message of the first one.
+    Reported(String),
+    /// The error has not been printed.
+    Unreported(CliError),
+}
+
+impl From<CliError> for ScriptError {
+    fn from(error: CliError) -> Self {
+        Self::Unreported(error)
+    }
+}
+
+#[derive(Deserialize)]
+struct Document {
+    items: serde_json::Value,
+    errors: Vec<DocumentError>,
+}
+
+#[derive(Deserialize)]
+struct DocumentError {
+    message: String,
+}
+
+/// Options and environment of a running script.
+pub(super) struct Call {
+    pub(super) options: ScriptOptions,
+    pub(super) context: Context,
+}
+
+impl Call {
+    /// Takes the options for the connection, which must be the last ones, and waits for a broker like Kafka's tools.
+    pub(super) async fn connect(&mut self) -> Result<(), CliError> {
+        self.select_cluster()?;
+        let timeout = self.property("default.api.timeout.ms").and_then(|millis| millis.parse().ok());
+        self.wait_for_broker(timeout.map_or(API_TIMEOUT, Duration::from_millis)).await
+    }
+
+    /// Takes the options for the connection, which must be the last ones.
+    pub(super) fn select_cluster(&mut self) -> Result<(), CliError> {
+        let options = &mut self.options;
+        let addresses = |list: Option<String>| -> Vec<String> {
+            let complete = |address: String| match address.starts_with(':') {
+                true => format!("localhost{address}"),
+                false => address,
+            };
+            split(&list.unwrap_or_default()).into_iter().map(complete).collect()
+        };
+        let global = GlobalArgs {
+            bootstrap: addresses(options.value("bootstrap-server broker-list b")?),
+            bootstrap_controllers: addresses(options.value("bootstrap-controller")?),
+            command_config: options
+                .value("command-config c producer.config consumer.config")?
+                .map(Into::into),
+            ..GlobalArgs::default()
+        };
+        let has_address = !global.bootstrap.is_empty() || !global.bootstrap_controllers.is_empty();
+        let has_zookeeper = options.flag("zookeeper z");
+        options.finish()?;
+        let config = Config::load(&global, &self.context.environment)?;
+        // In the container of the broker, ZooKeeper stands for the cluster of that container.
+        if !has_address
+            && !(has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev))
+        {
+            let error = options.missing("the address of a broker");
+            return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
+        }
+        (self.context.global, self.context.config) = (global, config);
+        self.add_jaas_file()
+    }
+
+    /// Uses the login in the JAAS file of `$KAFKA_OPTS`, if the client properties need one and have none.
+    fn add_jaas_file(&mut self) -> Result<(), CliError> {
+        const JAAS: &str = "sasl.jaas.config";
+        let has_sasl =
+            self.property("security.protocol").is_some_and(|name| name.to_uppercase().starts_with("SASL"));
+        let file = self.context.environment.var("KAFKA_OPTS").and_then(jaas_file);
+        let Some(file) = file.filter(|_| has_sasl && self.property(JAAS).is_none()) else { return Ok(()) };
+        let text = kr_text::file::read_or_latin1(file)
+            .map_err(|error| CliError::failed(format!("cannot read {}", file.display())).caused_by(error))?;
+        if let Some(value) = jaas::section(&text, "KafkaClient") {
+            let source = ValueSource::File(file.to_owned());
+            self.context.config.add_default(JAAS, SourcedValue { value, source });
+        }
+        Ok(())
+    }
+
+    fn property(&self, key: &str) -> Option<&str> {
+        let values = self.context.config.properties().filter(|(name, _)| *name == key);
+        values.last().map(|(_, value)| value.value.trim())
+    }
+
+    /// Connects, and tries again while no broker can be reached.
+    pub(super) async fn wait_for_broker(&mut self, timeout: Duration) -> Result<(), CliError> {
+        let began = Instant::now();
+        loop {
+            match self.context.client().await {
+                Err(error) if error.kind == Kind::Unreachable && began.elapsed() < timeout => pause().await?,
+                outcome => return outcome.map(drop),
+            }
+        }
+    }
+
+    /// Runs a command of `kr` with the streams of the script.
+    pub(super) async fn run(&mut self, words: &[&str]) -> Result<(), ScriptError> {
+        let line = ["kr"].iter().chain(words).map(OsString::from).collect();
+        match (self.context.program.run_nested)(line, &mut self.context).await? {
+            Exit::DONE => Ok(()),
+            Exit::INTERRUPTED => Err(CliError::new(Kind::Interrupted, "interrupted").into()),
+            _ => Err(ScriptError::Reported(String::new())),
+        }
+    }
+
+    /// Runs a command of `kr`, and returns its items instead of printing them.
+    pub(super) async fn items<T: DeserializeOwned>(&mut self, words: &[&str]) -> Result<Vec<T>, ScriptError> {
+        let items = self.document(words).await?.items;
+        serde_json::from_value(items).map_err(|error| unreadable(error).into())
+    }
+
+    /// Runs a command of `kr` that changes something, and prints only its warnings and errors.
+    pub(super) async fn change(&mut self, words: &[&str]) -> Result<(), ScriptError> {
+        self.document(words).await.map(drop)
+    }
+
+    async fn document(&mut self, words: &[&str]) -> Result<Document, ScriptError> {
+        let captured = CapturedOutput::default();
+        let io = &mut self.context.io;
+        let stdout = std::mem::replace(&mut io.stdout, Box::new(captured.clone()));
+        io.stdout_is_terminal = false;
+        self.context.view.format = Format::Json;
+        let outcome = self.run(words).await;
+        self.context.io.stdout = stdout;
+        self.context.view.format = Format::default();
+        let document = serde_json::from_str::<Document>(&captured.text());
+        match (outcome, document) {
+            (Err(ScriptError::Reported(_)), Ok(mut document)) if !document.errors.is_empty() => {
+                Err(ScriptError::Reported(document.errors.remove(0).message))
+            }
+            (outcome, document) => outcome.and_then(|()| Ok(document.map_err(unreadable)?)),
+        }
+    }
+
+    /// Prints a line to standard output.
+    pub(super) fn print(&mut self, line: &str) -> Result<(), ScriptError> {
+        Ok(self.context.io.print(format!("{line}\n"))?)
+    }
+}
+
+fn unreadable(error: serde_json::Error) -> CliError {
+    CliError::internal("cannot read the result of a command").caused_by(error)
+}
+
+/// Waits before the next attempt, unless the script is interrupted.
+pub(super) async fn pause() -> Result<(), CliError> {
+    tokio::select! {
+        () = tokio::time::sleep(RETRY_PAUSE) => Ok(()),
+        () = crate::signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
+    }
+}
+
+/// Formats ids as Kafka's tools do: `1,2,3`.
+pub(super) fn joined(ids: &[i32]) -> String {
+    ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+}
+
+/// Borrows the words of a command line.
+pub(super) fn words(line: &[String]) -> Vec<&str> {
+    line.iter().map(String::as_str).collect()
+}

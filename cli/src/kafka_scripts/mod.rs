@@ -1,0 +1,165 @@
+//! The scripts of Kafka that health checks and init containers call. `kr` acts as one if a link gives it that name.
+//!
+//! A script reads Kafka's options, runs commands of `kr`, and prints their results as Kafka does. Every failure has exit
+//! code 1. Other options, and the other scripts, fail with the name of the command to use.
+
+mod call;
+mod cluster;
+mod configs;
+mod console;
+mod options;
+mod storage;
+mod topics;
+
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+use self::call::{Call, ScriptError, ScriptRun};
+use self::options::ScriptOptions;
+use crate::args::GlobalArgs;
+use crate::config::Config;
+use crate::context::Context;
+use crate::context::program::Program;
+use crate::environment::Environment;
+use crate::error::{self, CliError, Exit};
+use crate::io::Io;
+
+type Runner = fn(&mut Call) -> ScriptRun<'_>;
+
+/// Script of Kafka that `kr` knows.
+#[derive(Clone, Copy)]
+pub(crate) struct Script {
+    name: &'static str,
+    /// Command of `kr` that does the same work.
+    command: &'static str,
+    /// Supported options and the function that runs it, or `None` if only the command is named.
+    implementation: Option<(&'static str, Runner)>,
+}
+
+const fn supported(name: &'static str, command: &'static str, options: &'static str, run: Runner) -> Script {
+    Script { name, command, implementation: Some((options, run)) }
+}
+
+const fn replaced(name: &'static str, command: &'static str) -> Script {
+    Script { name, command, implementation: None }
+}
+
+/// All scripts. `packaging/image/scripts.txt` has the same names.
+const SCRIPTS: [Script; 21] = [
+    supported("cub", "wait", cluster::READY_OPTIONS, |call| Box::pin(cluster::ready(call))),
+    replaced("kafka-acls", "acl"),
+    supported("kafka-broker-api-versions", "cluster api-versions", cluster::VERSIONS_OPTIONS, |call| {
+        Box::pin(cluster::api_versions(call))
+    }),
+    supported("kafka-cluster", "cluster", cluster::ID_OPTIONS, |call| Box::pin(cluster::id(call))),
+    supported("kafka-configs", "topic config", configs::OPTIONS, |call| Box::pin(configs::run(call))),
+    supported("kafka-console-consumer", "consume", console::CONSUMER_OPTIONS, |call| {
+        Box::pin(console::consume(call))
+    }),
+    supported("kafka-console-producer", "produce", console::PRODUCER_OPTIONS, |call| {
+        Box::pin(console::produce(call))
+    }),
+    replaced("kafka-consumer-groups", "group"),
+    replaced("kafka-delegation-tokens", "token"),
+    replaced("kafka-delete-records", "topic trim"),
+    replaced("kafka-features", "feature"),
+    replaced("kafka-get-offsets", "topic offsets"),
+    replaced("kafka-leader-election", "partition leaders"),
+    replaced("kafka-log-dirs", "logdir"),
+    supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {
+        Box::pin(cluster::quorum(call))
+    }),
+    replaced("kafka-reassign-partitions", "reassign"),
+    replaced("kafka-share-groups", "group"),
+    supported("kafka-storage", "dev up", storage::OPTIONS, |call| Box::pin(storage::run(call))),
+    replaced("kafka-streams-groups", "group"),
+    supported("kafka-topics", "topic", topics::OPTIONS, |call| Box::pin(topics::run(call))),
+    replaced("kafka-transactions", "txn"),
+];
+
+impl Script {
+    /// Finds the script that a program is named after, with or without `.sh`.
+    pub(crate) fn named(program: &OsStr) -> Option<Self> {
+        let name = Path::new(program).file_name()?.to_str()?;
+        SCRIPTS.into_iter().find(|script| script.name == name.strip_suffix(".sh").unwrap_or(name))
+    }
+
+    /// Runs the script until it ends.
+    pub(crate) fn run(
+        self,
+        words: &[OsString],
+        program: Program,
+        environment: Environment,
+        mut io: Io,
+    ) -> Exit {
+        let prepared = self.prepare(words, &environment, &mut io);
+        let (options, config, run) = match prepared {
+            Ok(Some(prepared)) => prepared,
+            Ok(None) => return Exit::DONE,
+            Err(error) => return exit_code(error::report(error, &mut io)),
+        };
+        let context = Context::new(program, GlobalArgs::default(), config, environment, io);
+        let mut call = Call { options, context };
+        let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+            Ok(runtime) => {
+                let outcome = runtime.block_on(run(&mut call));
+                // Without this, a blocked read of standard input would keep the process alive.
+                runtime.shutdown_background();
+                outcome
+            }
+            Err(error) => Err(CliError::internal("cannot start the runtime").caused_by(error).into()),
+        };
+        match outcome.and(call.context.io.flush().map_err(ScriptError::from)) {
+            Ok(()) => Exit::DONE,
+            Err(ScriptError::Reported(_)) => Exit::FAILED,
+            Err(ScriptError::Unreported(error)) => exit_code(call.context.report_error(&error)),
+        }
+    }
+
+    /// Reads the options and the configuration. Returns `None` after it has printed the help or the version.
+    fn prepare(
+        self,
+        words: &[OsString],
+        environment: &Environment,
+        io: &mut Io,
+    ) -> Result<Option<(ScriptOptions, Config, Runner)>, CliError> {
+        let hint = format!("use `kr {}`", self.command);
+        let Some((known, run)) = self.implementation else {
+            return Err(CliError::usage(format!("{} is not supported", self.name)).hint(hint));
+        };
+        let text = match words {
+            [word] if word == "--version" => format!("kr {}\n", env!("CARGO_PKG_VERSION")),
+            [word] if word == "--help" || word == "-h" => {
+                format!("{} supports {}.\nFor everything else, {hint}.\n", self.name, options::listed(known))
+            }
+            _ => {
+                let options = ScriptOptions::parse(self.name, known, hint, words)?;
+                return Ok(Some((options, Config::load(&GlobalArgs::default(), environment)?, run)));
+            }
+        };
+        io.print(text).and_then(|()| io.flush()).map(|()| None)
+    }
+}
+
+/// Returns Kafka's exit code for one of `kr`.
+fn exit_code(exit: Exit) -> Exit {
+    if [Exit::DONE, Exit::INTERRUPTED].contains(&exit) { exit } else { Exit::FAILED }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn image_links_every_script_and_each_names_a_visible_command() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/image/scripts.txt");
+        let linked = std::fs::read_to_string(path).expect("the list exists");
+        assert_eq!(linked.lines().collect::<Vec<_>>(), SCRIPTS.map(|script| script.name));
+        let root = crate::tree::full();
+        for script in SCRIPTS {
+            let command =
+                script.command.split(' ').try_fold(&root, |command, word| command.find_subcommand(word));
+            assert!(command.is_some_and(|command| !command.is_hide_set()), "{}", script.command);
+        }
+    }
+}

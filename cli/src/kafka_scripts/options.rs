@@ -1,0 +1,193 @@
+//! Options of a script, in the syntax of Kafka's tools: one or two dashes, `=` or a blank before a value, and abbreviations.
+//!
+//! A script takes the options that it uses. Those that are left are an error, so that none is ignored.
+
+use std::ffi::OsString;
+
+use crate::error::CliError;
+
+/// Command line of a script.
+pub(super) struct ScriptOptions {
+    script: &'static str,
+    /// Advice for everything that is not supported.
+    hint: String,
+    /// Options with their values, which are empty for flags.
+    given: Vec<(&'static str, String)>,
+    operands: Vec<String>,
+}
+
+/// Formats the supported options for the help.
+pub(super) fn listed(known: &str) -> String {
+    let shown = |option: &str| spelled(option.trim_end_matches('='));
+    known.split_whitespace().map(shown).collect::<Vec<_>>().join(", ")
+}
+
+fn spelled(name: &str) -> String {
+    format!("{}{name}", if name.len() == 1 { "-" } else { "--" })
+}
+
+impl ScriptOptions {
+    /// Parses a command line. `known` has the names of the options, with `=` after those that take a value.
+    pub(super) fn parse(
+        script: &'static str,
+        known: &'static str,
+        hint: String,
+        words: &[OsString],
+    ) -> Result<Self, CliError> {
+        let mut options = Self { script, hint, given: Vec::new(), operands: Vec::new() };
+        let mut words = words.iter().map(|word| word.to_string_lossy().into_owned());
+        while let Some(word) = words.next() {
+            if !word.starts_with('-') {
+                options.operands.push(word);
+                continue;
+            }
+            let (typed, attached) =
+                word.split_once('=').map_or((&*word, None), |(name, value)| (name, Some(value)));
+            let option =
+                find(known, typed.trim_start_matches('-')).ok_or_else(|| options.unsupported(typed))?;
+            options.given.push(match (option.strip_suffix('='), attached) {
+                (Some(name), _) => {
+                    let value = attached.map(str::to_owned).or_else(|| words.next());
+                    (name, value.ok_or_else(|| CliError::usage(format!("{typed} needs a value")))?)
+                }
+                (None, None) => (option, String::new()),
+                (None, Some(_)) => return Err(CliError::usage(format!("{typed} takes no value"))),
+            });
+        }
+        Ok(options)
+    }
+
+    /// Returns the error for something that only `kr` can do.
+    pub(super) fn unsupported(&self, what: &str) -> CliError {
+        CliError::usage(format!("{} does not support {what} here", self.script)).hint(&self.hint)
+    }
+
+    /// Returns the error for a command line that lacks something.
+    pub(super) fn missing(&self, what: &str) -> CliError {
+        CliError::usage(format!("{} needs {what}", self.script))
+    }
+
+    /// Takes all values of the options with these names, which are separated by blanks.
+    pub(super) fn values(&mut self, names: &str) -> Vec<String> {
+        let taken = self.given.extract_if(.., |(name, _)| names.split(' ').any(|wanted| wanted == *name));
+        taken.map(|(_, value)| value).collect()
+    }
+
+    /// Takes the value of an option that may occur once.
+    pub(super) fn value(&mut self, names: &str) -> Result<Option<String>, CliError> {
+        let mut values = self.values(names);
+        match values.len() {
+            0 | 1 => Ok(values.pop()),
+            _ => Err(CliError::usage(format!("{} may occur only once", listed(names)))),
+        }
+    }
+
+    /// Takes the value of an option that must occur once.
+    pub(super) fn required(&mut self, name: &str) -> Result<String, CliError> {
+        self.value(name)?.ok_or_else(|| self.missing(&spelled(name)))
+    }
+
+    /// Takes an option whose value is a whole number.
+    pub(super) fn number(&mut self, name: &str) -> Result<Option<i64>, CliError> {
+        let invalid = |_| CliError::usage(format!("{} needs a whole number", spelled(name)));
+        self.value(name)?.map(|text| text.trim().parse().map_err(invalid)).transpose()
+    }
+
+    /// Treats an option as another one with the same meaning.
+    pub(super) fn rename(&mut self, from: &str, to: &'static str) {
+        self.given.iter_mut().filter(|(name, _)| *name == from).for_each(|(name, _)| *name = to);
+    }
+
+    /// Takes a flag, and returns true if it was given.
+    pub(super) fn flag(&mut self, names: &str) -> bool {
+        !self.values(names).is_empty()
+    }
+
+    /// Takes the next word that is not an option.
+    pub(super) fn operand(&mut self) -> Option<String> {
+        (!self.operands.is_empty()).then(|| self.operands.remove(0))
+    }
+
+    /// Takes the subcommand, which must be one of these.
+    pub(super) fn subcommand(&mut self, known: &[&str]) -> Result<String, CliError> {
+        match self.operand() {
+            Some(word) if known.contains(&word.as_str()) => Ok(word),
+            Some(word) => Err(self.unsupported(&word)),
+            None => Err(self.missing(&known.join(" or ")).hint(&self.hint)),
+        }
+    }
+
+    /// Fails if an option was not taken. A left-over operand is not shown, because it may be part of a password.
+    pub(super) fn finish(&self) -> Result<(), CliError> {
+        match self.given.first() {
+            Some((name, _)) => Err(self.unsupported(&spelled(name))),
+            None if self.operands.is_empty() => Ok(()),
+            None => Err(self.unsupported("an argument without an option")),
+        }
+    }
+}
+
+/// Finds an option by its name, or by a start that no other option has.
+fn find(known: &'static str, typed: &str) -> Option<&'static str> {
+    let exact = known.split_whitespace().find(|option| option.trim_end_matches('=') == typed);
+    let mut longer = known.split_whitespace().filter(|option| typed.len() > 1 && option.starts_with(typed));
+    exact.or_else(|| longer.next().filter(|_| longer.next().is_none()))
+}
+
+/// Parses `KEY=VALUE,KEY=[VALUE,VALUE]`, and removes the brackets or quotes around each value. The error does not repeat
+/// the text, which may have a password.
+pub(super) fn pairs(option: &str, text: &str) -> Result<Vec<(String, String)>, CliError> {
+    let invalid = || CliError::usage(format!("the value of {option} is not KEY=VALUE,KEY=[VALUE,VALUE]"));
+    let (mut found, mut rest) = (Vec::new(), text.trim());
+    while !rest.is_empty() {
+        let (key, after) = rest.split_once('=').ok_or_else(invalid)?;
+        let (value, after) = match (after.strip_prefix('['), after.strip_prefix('"')) {
+            (Some(inner), _) => inner.split_once(']').ok_or_else(invalid)?,
+            (_, Some(inner)) => inner.split_once('"').ok_or_else(invalid)?,
+            (None, None) => after.split_once(',').unwrap_or((after, "")),
+        };
+        found.push((key.trim().to_owned(), value.trim().to_owned()));
+        rest = after.trim_start_matches([',', ' ']);
+    }
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(line: &str) -> Result<ScriptOptions, String> {
+        let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+        let known = "list topic= replication-factor= replica-assignment= config=";
+        ScriptOptions::parse("script", known, "use kr".to_owned(), &words).map_err(|error| error.message)
+    }
+
+    #[test]
+    fn options_are_spelled_as_for_kafkas_tools() {
+        let mut options = parse("-list --topic=a --replication -1 --config x=1 --config=y=2").unwrap();
+        assert!(options.flag("list"));
+        assert_eq!(options.number("replication-factor").unwrap(), Some(-1));
+        assert_eq!(options.values("config"), ["x=1", "y=2"]);
+        assert_eq!(options.finish().unwrap_err().message, "script does not support --topic here");
+    }
+
+    #[test]
+    fn unknown_ambiguous_and_incomplete_options_are_errors() {
+        for (line, message) in [
+            ("--password=secret", "script does not support --password here"),
+            ("--replica 1", "script does not support --replica here"),
+            ("--topic", "--topic needs a value"),
+            ("--list=no", "--list takes no value"),
+        ] {
+            assert_eq!(parse(line).err().as_deref(), Some(message));
+        }
+    }
+
+    #[test]
+    fn values_in_brackets_and_quotes_keep_their_commas() {
+        let found = pairs("-x", "a=[b=1,c=2], d=\"3,4\",e=5").unwrap();
+        let found: Vec<_> = found.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+        assert_eq!(found, [("a", "b=1,c=2"), ("d", "3,4"), ("e", "5")]);
+        assert!(pairs("-x", "a=[secret").is_err_and(|error| !error.message.contains("secret")));
+    }
+}

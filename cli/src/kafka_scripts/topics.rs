@@ -1,0 +1,184 @@
+//! `kafka-topics`: lists, creates, describes, grows and deletes topics.
+//!
+//! As in Kafka, `--topic` is a regular expression except with `--create`, and nothing asks for confirmation.
+
+use kr_text::causes::with_causes;
+use serde::Deserialize;
+
+use super::call::{Call, ScriptError, joined, words};
+use crate::error::CliError;
+
+pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= list create describe alter delete \
+    topic= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal";
+
+#[derive(Deserialize)]
+struct ListedTopic {
+    name: String,
+}
+
+#[derive(Deserialize)]
+struct CreatedTopic {
+    existed: bool,
+}
+
+#[derive(Deserialize)]
+struct DescribedTopic {
+    name: String,
+    id: Option<String>,
+    replication_factor: usize,
+    partitions: Vec<DescribedPartition>,
+    configs: Option<Vec<DescribedConfig>>,
+}
+
+#[derive(Deserialize)]
+struct DescribedPartition {
+    partition: i32,
+    leader: Option<i32>,
+    replicas: Vec<i32>,
+    isr: Vec<i32>,
+    eligible_leader_replicas: Option<Vec<i32>>,
+    last_known_eligible: Option<Vec<i32>>,
+}
+
+#[derive(Deserialize)]
+struct DescribedConfig {
+    name: String,
+    value: Option<String>,
+    source: String,
+}
+
+/// Runs `kafka-topics`.
+pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    let action =
+        ["list", "create", "describe", "alter", "delete"].into_iter().find(|name| call.options.flag(name));
+    let outcome = match action {
+        Some("list") => list(call).await,
+        Some("create") => create(call).await,
+        Some("describe") => describe(call).await,
+        Some("alter") => alter(call).await,
+        Some(_) => delete(call).await,
+        None => Err(call.options.missing("--list, --create, --describe, --alter or --delete").into()),
+    };
+    // Scripts search standard output for this line, or for `already exists` in it.
+    let message = match &outcome {
+        Err(ScriptError::Reported(message)) => message.clone(),
+        Err(ScriptError::Unreported(error)) if error.kind == kr_ops::error::Kind::Failed => {
+            with_causes(error)
+        }
+        _ => return outcome,
+    };
+    call.print(&format!("Error while executing topic command : {}", kr_text::escape::escape(&message)))?;
+    outcome
+}
+
+/// Returns the names of the topics that match a value of `--topic`, in which a comma separates alternatives.
+pub(super) async fn matching(
+    call: &mut Call,
+    pattern: Option<&str>,
+    has_internal: bool,
+) -> Result<Vec<String>, ScriptError> {
+    let pattern = pattern.map(|text| text.trim_matches(['"', '\'']).replace(',', "|").replace(' ', ""));
+    let mut line = vec!["topic", "list"];
+    line.extend(has_internal.then_some("--include-internal"));
+    line.extend(pattern.iter().flat_map(|pattern| ["--regex", "--", pattern]));
+    Ok(call.items::<ListedTopic>(&line).await?.into_iter().map(|topic| topic.name).collect())
+}
+
+/// Connects, and returns the topics of `--topic`. It is an error if there is none, except with `--if-exists`.
+async fn existing(call: &mut Call, pattern: Option<String>) -> Result<Vec<String>, ScriptError> {
+    let (is_optional, has_internal) =
+        (call.options.flag("if-exists"), !call.options.flag("exclude-internal"));
+    call.connect().await?;
+    let names = matching(call, pattern.as_deref(), has_internal).await?;
+    match pattern.filter(|_| names.is_empty() && !is_optional) {
+        Some(pattern) => Err(CliError::failed(format!("topic '{pattern}' does not exist")).into()),
+        None => Ok(names),
+    }
+}
+
+async fn list(call: &mut Call) -> Result<(), ScriptError> {
+    let (pattern, has_internal) = (call.options.value("topic")?, !call.options.flag("exclude-internal"));
+    call.connect().await?;
+    let names = matching(call, pattern.as_deref(), has_internal).await?;
+    call.print(&names.join("\n"))
+}
+
+async fn create(call: &mut Call) -> Result<(), ScriptError> {
+    let options = &mut call.options;
+    let name = options.required("topic")?;
+    let mut line = vec!["topic".to_owned(), "create".to_owned(), "--yes".to_owned()];
+    for option in ["partitions", "replication-factor"] {
+        line.extend(
+            options.number(option)?.filter(|count| *count != -1).map(|count| format!("--{option}={count}")),
+        );
+    }
+    line.extend(
+        options.value("replica-assignment")?.map(|brokers| format!("--assign={}", brokers.replace(' ', ""))),
+    );
+    line.extend(options.values("config").iter().map(|entry| format!("--config-entry={entry}")));
+    line.extend(options.flag("if-not-exists").then(|| "--if-not-exists".to_owned()));
+    line.extend(["--".to_owned(), name.clone()]);
+    call.connect().await?;
+    let created: Vec<CreatedTopic> = call.items(&words(&line)).await?;
+    if created.iter().any(|topic| !topic.existed) {
+        call.print(&format!("Created topic {name}."))
+    } else {
+        Ok(())
+    }
+}
+
+async fn describe(call: &mut Call) -> Result<(), ScriptError> {
+    let pattern = call.options.value("topic")?;
+    let names = existing(call, pattern).await?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    let line = [&["topic", "describe", "--all-configs", "--"], &words(&names)[..]].concat();
+    let topics: Vec<DescribedTopic> = call.items(&line).await?;
+    topics.iter().flat_map(description).try_for_each(|line| call.print(&line))
+}
+
+fn description(topic: &DescribedTopic) -> Vec<String> {
+    let DescribedTopic { name, replication_factor, partitions, .. } = topic;
+    let configs = topic.configs.iter().flatten().filter(|config| config.source != "default");
+    let configs: Vec<String> = configs
+        .map(|config| format!("{}={}", config.name, config.value.as_deref().unwrap_or("null")))
+        .collect();
+    let id = topic.id.as_ref().map(|id| format!("\tTopicId: {id}")).unwrap_or_default();
+    let summary = format!(
+        "Topic: {name}{id}\tPartitionCount: {}\tReplicationFactor: {replication_factor}\tConfigs: {}",
+        partitions.len(),
+        configs.join(",")
+    );
+    let known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
+    let row = |partition: &DescribedPartition| {
+        format!(
+            "\tTopic: {name}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: {}\tLastKnownElr: {}",
+            partition.partition,
+            partition.leader.map_or_else(|| "none".to_owned(), |id| id.to_string()),
+            joined(&partition.replicas),
+            joined(&partition.isr),
+            known(&partition.eligible_leader_replicas),
+            known(&partition.last_known_eligible),
+        )
+    };
+    [summary].into_iter().chain(partitions.iter().map(row)).collect()
+}
+
+async fn alter(call: &mut Call) -> Result<(), ScriptError> {
+    let (pattern, count) = (call.options.required("topic")?, call.options.number("partitions")?);
+    let count = count.ok_or_else(|| call.options.missing("--partitions"))?.to_string();
+    for name in existing(call, Some(pattern)).await? {
+        call.change(&["topic", "add-partitions", "--yes", "--", &name, &count]).await?;
+    }
+    Ok(())
+}
+
+async fn delete(call: &mut Call) -> Result<(), ScriptError> {
+    let pattern = call.options.required("topic")?;
+    let names = existing(call, Some(pattern)).await?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    call.change(&[&["topic", "delete", "--yes", "--"], &words(&names)[..]].concat()).await
+}

@@ -1,0 +1,138 @@
+//! `kr` under the names of Kafka's scripts. The suite `image` compares the output with that of Kafka's own.
+
+use std::io::Write;
+use std::os::unix::process::CommandExt;
+use std::process::{Output, Stdio};
+
+use super::{User, text, words};
+
+struct Scripts {
+    user: User,
+    bootstrap: String,
+}
+
+impl Scripts {
+    fn start(options: &str) -> Self {
+        let user = User::new();
+        let up = user.item(&words(&format!("dev up -d -n1 --port 0 {options}")));
+        Self { bootstrap: up["bootstrap_servers"].as_str().expect("an address").to_owned(), user }
+    }
+
+    /// Runs a line in which `BROKER` stands for the address of the cluster.
+    fn run(&self, line: &str, input: &str) -> Output {
+        let line = line.replace("BROKER", &self.bootstrap);
+        let line = words(&line);
+        let mut command = self.user.command(&line[1..]);
+        command.arg0(line[0]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().expect("kr runs");
+        child.stdin.take().expect("it is piped").write_all(input.as_bytes()).expect("the input is read");
+        child.wait_with_output().expect("it ends")
+    }
+
+    fn done(&self, line: &str) -> String {
+        let output = self.run(line, "");
+        assert!(output.status.success(), "{line}: {output:?}");
+        text(&output.stdout)
+    }
+
+    /// Returns both streams of a line that must have exit code 1.
+    fn fails(&self, line: &str) -> (String, String) {
+        let output = self.run(line, "");
+        assert_eq!(output.status.code(), Some(1), "{line}: {output:?}");
+        (text(&output.stdout), text(&output.stderr))
+    }
+}
+
+#[test]
+fn topics_are_managed_with_kafkas_options_and_appear_in_the_journal() {
+    let scripts = Scripts::start("");
+    let topics = |rest: &str| format!("/opt/kafka/bin/kafka-topics.sh --bootstrap-server BROKER {rest}");
+    let create =
+        topics("--create --topic a --partitions 2 --replication-factor -1 --config retention.ms=7000000");
+    assert_eq!(scripts.done(&create), "Created topic a.\n");
+    assert_eq!(scripts.done(&format!("{create} --if-not-exists")), "");
+    assert!(scripts.fails(&create).0.contains("already exists"));
+    scripts.done(&topics("--create --topic b"));
+    assert_eq!(scripts.done("kafka-topics --zookeeper zk.invalid:2181 --list"), "a\nb\n");
+
+    scripts.done(&topics("--alter --topic a --partitions 3"));
+    scripts.done("kafka-configs --bootstrap-server BROKER --alter --topic a --add-config cleanup.policy=[compact,delete]");
+    let described = scripts.done(&topics("--describe --topic a"));
+    for part in
+        ["\tPartitionCount: 3\t", "cleanup.policy=compact,delete", "\tPartition: 2\tLeader: 1\tReplicas: 1\t"]
+    {
+        assert!(described.contains(part), "{described}");
+    }
+    assert_eq!(scripts.done(&topics("--delete --topic a,b")), "");
+    assert!(scripts.fails(&topics("--describe --topic a")).0.contains("does not exist"));
+    assert_eq!(scripts.done(&topics("--delete --topic a --if-exists")), "");
+    assert!(scripts.user.done(&["journal"]).contains("delete 2 topics"));
+}
+
+#[test]
+fn health_checks_pass_only_while_the_cluster_runs() {
+    let scripts = Scripts::start("--cluster-id abc");
+    let file = scripts.user.home.path().join("client.properties");
+    std::fs::write(&file, "").expect("it is writable");
+    let checks = [
+        ("kafka-cluster cluster-id -b BROKER --config FILE", "Cluster ID: abc\n"),
+        ("kafka-broker-api-versions --bootstrap-server=BROKER", "\n\tApiVersions(18): 0 to "),
+        (
+            "kafka-metadata-quorum --bootstrap-server BROKER --command-config FILE describe --status",
+            "LeaderId:               1\n",
+        ),
+        ("cub kafka-ready -b BROKER 1 0", ""),
+    ];
+    let checks = checks.map(|(line, part)| (line.replace("FILE", &file.display().to_string()), part));
+    for (line, part) in &checks {
+        assert!(scripts.done(line).contains(part), "{line}");
+    }
+    assert!(scripts.fails("cub kafka-ready -b BROKER 2 0").1.contains("1 active broker"));
+    // The cluster keeps the port of a node that is down.
+    scripts.user.done(&words("dev kill 1"));
+    std::fs::write(&file, "default.api.timeout.ms=1\n").expect("it is writable");
+    for (line, _) in &checks {
+        assert_eq!(scripts.fails(line).0, "");
+    }
+}
+
+#[test]
+fn console_clients_create_the_topic_and_keep_keys() {
+    let scripts = Scripts::start("");
+    let producer = "kafka-console-producer --broker-list BROKER --topic a --property parse.key=true --property key.separator=:";
+    let produced = scripts.run(producer, "k:1\nl:2\n");
+    assert!(produced.status.success() && produced.stdout.is_empty(), "{produced:?}");
+    let consumer = "kafka-console-consumer --bootstrap-server BROKER --topic a";
+    let with_keys = format!("{consumer} --from-beginning --max-messages 2 --property print.key=true");
+    assert_eq!(scripts.done(&with_keys), "k\t1\nl\t2\n");
+    assert_eq!(scripts.done(&format!("{consumer} --timeout-ms 100")), "");
+}
+
+#[test]
+fn users_come_from_the_format_of_the_storage_and_from_kafka_configs() {
+    let scripts = Scripts { user: User::new(), bootstrap: String::new() };
+    let id = scripts.done("kafka-storage random-uuid");
+    scripts.done(&format!(
+        "kafka-storage format -g -t {id} -c any --add-scram SCRAM-SHA-512=[name=a,password=b]"
+    ));
+    scripts.user.done(&words("dev up -d --container --port 0 --set listeners=PLAINTEXT://localhost:9092"));
+    assert_eq!(scripts.user.done(&words("cluster id")), id);
+    let set = "kafka-configs --zookeeper zk --alter --entity-type users --entity-name c --add-config SCRAM-SHA-256=[iterations=8192,password=d]";
+    assert_eq!(scripts.done(set), "Completed updating config for user c.\n");
+    let names = scripts.user.done(&words("user list -o name"));
+    assert!(names.starts_with("a\n") && names.ends_with("c\n"), "{names}");
+}
+
+#[test]
+fn other_options_and_scripts_name_the_command() {
+    let scripts = Scripts { user: User::new(), bootstrap: "broker.invalid:1".to_owned() };
+    for (line, hint) in [
+        ("kafka-topics --bootstrap-server BROKER --describe --unavailable-partitions", "`kr topic`"),
+        ("kafka-topics --bootstrap-server BROKER --list --partitions 3", "`kr topic`"),
+        ("kafka-topics --zookeeper zk.invalid --list", "--bootstrap-server"),
+        ("kafka-cluster unregister --bootstrap-server BROKER", "`kr cluster`"),
+        ("kafka-consumer-groups.sh --list", "`kr group`"),
+    ] {
+        assert!(scripts.fails(line).1.contains(hint), "{line}");
+    }
+}

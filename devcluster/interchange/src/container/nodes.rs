@@ -1,0 +1,86 @@
+//! Ids, racks and directories of the nodes in a container. Pure functions.
+//!
+//! A dev cluster is one process, so a container that is only a part of a cluster is refused.
+
+use kr_devcluster::{Spec, State};
+use kr_kafka::properties::Properties;
+
+use crate::error::{InterchangeError, named};
+
+fn part_of_cluster(evidence: String) -> InterchangeError {
+    InterchangeError::refused(
+        format!("cannot run one container for each node: {evidence}"),
+        "keep one container with the roles broker,controller and itself as the only voter, and give it \
+         KR_DEV_OPTIONS=\"--nodes 3\"",
+    )
+}
+
+/// Refuses the settings of a KRaft node that needs other nodes.
+pub(super) fn check_is_alone(settings: &Properties) -> Result<(), InterchangeError> {
+    for key in ["controller.quorum.voters", "controller.quorum.bootstrap.servers"] {
+        if let count @ 2.. = settings.list(key).len() {
+            return Err(part_of_cluster(format!("{key} names {count} controllers")));
+        }
+    }
+    match settings.list("process.roles")[..] {
+        [role] => Err(part_of_cluster(format!("process.roles is only {role}"))),
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn log_dirs(settings: &Properties) -> Vec<&str> {
+    settings.list(if settings.get("log.dirs").is_some() { "log.dirs" } else { "log.dir" })
+}
+
+/// Sets the nodes of a cluster unless the options do, and returns the number of brokers.
+pub(super) fn apply(
+    settings: &Properties,
+    existing: Option<&State>,
+    spec: &mut Spec,
+    notes: &mut Vec<String>,
+) -> Result<u32, InterchangeError> {
+    let first = node_id(settings)?.filter(|_| spec.node_ids.is_empty());
+    let present: Vec<i32> = existing.iter().flat_map(|state| state.brokers()).map(|node| node.id).collect();
+    let count = spec.nodes.unwrap_or(spec.node_ids.len().max(present.len()).max(1) as u32);
+    spec.nodes = Some(count);
+    match first {
+        Some(id) if existing.is_none() => spec.node_ids = (id..=i32::MAX).take(count as usize).collect(),
+        Some(id) if !present.contains(&id) => {
+            return Err(InterchangeError::refused(
+                format!("the node id is {id}, but the data belongs to {}", named("broker", present)),
+                "change the id back, or mount an empty volume",
+            ));
+        }
+        _ => {}
+    }
+    if spec.racks.is_empty() {
+        spec.racks.extend(settings.get("broker.rack").map(str::to_owned));
+    }
+    if let dirs @ 2.. = log_dirs(settings).len() {
+        spec.log_dirs = spec.log_dirs.or(Some(dirs as u32));
+        notes.push("all log directories are inside the first one".to_owned());
+    }
+    if settings.get("zookeeper.connect").is_some() {
+        // In ZooKeeper mode, nothing else shows that there are more brokers.
+        const FACTOR: &str = "offsets.topic.replication.factor";
+        if let Some(factor) = settings.get(FACTOR).filter(|text| text.parse().is_ok_and(|n: u32| n > count)) {
+            return Err(part_of_cluster(format!("{FACTOR} is {factor}")));
+        }
+        notes.push("ZooKeeper is not used: this container is a whole cluster in KRaft mode".to_owned());
+    }
+    Ok(count)
+}
+
+/// Returns the id of the broker. In ZooKeeper mode, -1 requests a generated one.
+fn node_id(settings: &Properties) -> Result<Option<i32>, InterchangeError> {
+    let found = ["node.id", "broker.id"].into_iter().find_map(|key| Some((key, settings.get(key)?)));
+    match found {
+        Some((key, value)) if settings.node_id().is_none() && value != "-1" => {
+            Err(InterchangeError::refused(
+                format!("property {key} cannot be {value:?}"),
+                "use a whole number, such as 1",
+            ))
+        }
+        _ => Ok(settings.node_id()),
+    }
+}
