@@ -72,15 +72,15 @@ class Result:
 
 
 class KafkaTools:
-    """The tools of one version. `options` are for their JVM."""
+    """The tools of one version. `options` are for their JVM, and `launcher` is a command that starts it."""
 
-    def __init__(self, version, scratch, *options):
+    def __init__(self, version, scratch, *options, launcher=()):
         self.version = version
         self.scratch = scratch
         self._calls = 0
         self._lock = threading.Lock()
         self._jvm = None
-        self._java = java(version, "-Xmx512M", *options)
+        self._java = [*launcher, *java(version, "-Xmx512M", *options)]
 
     def __enter__(self):
         return self

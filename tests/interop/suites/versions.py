@@ -17,6 +17,7 @@ SERIALIZERS: dict[str, list[str]] = _TABLES["serializers"]
 TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
+TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
 
 if __name__ == "__main__":
