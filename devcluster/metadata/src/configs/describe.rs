@@ -71,6 +71,12 @@ fn result(
         .with_documentation(options.documentation(key))
 }
 
+/// Returns true if a broker key is described as read-only. Kafka includes the keys of listeners and plugins, although
+/// they can be changed.
+fn is_read_only(name: &str) -> bool {
+    broker_key(name).is_none_or(|key| key.update == Update::ReadOnly)
+}
+
 impl<'a> Scope<'a> {
     /// Returns the values of a broker key and its synonyms from all sources, in order of precedence.
     ///
@@ -172,8 +178,7 @@ impl<'a> Scope<'a> {
         // Only the keys without a listener prefix are parsed.
         let value = value
             .map(|value| broker_key(name).map_or_else(|| value.to_owned(), |key| normal_form(key, value)));
-        let read_only = key.is_some_and(|k| k.update == Update::ReadOnly);
-        result(name, value, source, synonyms, key, options).with_read_only(read_only)
+        result(name, value, source, synonyms, key, options).with_read_only(is_read_only(name))
     }
 
     /// Describes the dynamic defaults for all brokers.
@@ -186,9 +191,11 @@ impl<'a> Scope<'a> {
             .flatten()
             .filter(|(name, _)| options.includes(name))
             .map(|(name, value)| {
-                let synonyms = self.synonyms(name, broker_key(name).is_none_or(Key::is_sensitive));
+                let mut synonyms = self.synonyms(name, broker_key(name).is_none_or(Key::is_sensitive));
+                synonyms.retain(|(.., source)| *source == Source::DefaultBroker);
                 let key = broker_key(name);
                 result(name, Some(value.clone()), Source::DefaultBroker, synonyms, key, options)
+                    .with_read_only(is_read_only(name))
             })
             .collect()
     }
@@ -215,7 +222,7 @@ impl<'a> Scope<'a> {
     /// Describes a resource for DescribeConfigs. The caller checks that a topic exists.
     ///
     /// # Errors
-    /// INVALID_REQUEST for another broker, or for a type that this node does not describe.
+    /// INVALID_REQUEST for another broker, an empty name, or a type that this node does not describe.
     pub fn describe(
         &self,
         resource_type: i8,
@@ -234,6 +241,9 @@ impl<'a> Scope<'a> {
                 ))),
                 Err(_) => Err(invalid(format!("Broker id must be an integer, but it is: {name}"))),
             },
+            Some(ResourceType::Group | ResourceType::ClientMetrics) if name.is_empty() => {
+                Err(invalid("the name of the resource is empty".to_owned()))
+            }
             Some(ResourceType::Group) => Ok(self.describe_group(name, options)),
             Some(ResourceType::ClientMetrics) => {
                 let resource = (ResourceType::ClientMetrics, name, Source::ClientMetrics);

@@ -6,10 +6,25 @@
 use std::collections::BTreeMap;
 
 use kr_kafka::configs::{
-    CLIENT_METRICS_KEYS, GROUP_KEYS, InvalidValue, Update, broker_key, list, listener_key, topic_key,
+    CLIENT_METRICS_KEYS, GROUP_KEYS, InvalidValue, Key, Kind, Rule, Update, broker_key, list, listener_key,
+    topic_key,
 };
+use kr_wire::error_code::ErrorCode;
 
 use super::Scope;
+use crate::refusal::Refusal;
+
+/// Checks a value as Kafka parses it: booleans in any case, and lists without empty elements.
+fn check(key: &Key, value: &str) -> Result<(), InvalidValue> {
+    let has_gap = !value.trim().is_empty() && value.split(',').any(|element| element.trim().is_empty());
+    match (key.kind, key.rule) {
+        (Kind::Boolean, _) => key.check(&value.to_ascii_lowercase()),
+        (Kind::List, rule) if has_gap && rule != Rule::ThrottledReplicas => {
+            Err(InvalidValue::because(format!("the list {} has an empty element", key.name)))
+        }
+        _ => key.check(value),
+    }
+}
 
 /// Validates all configs of a topic after a change.
 ///
@@ -18,7 +33,7 @@ use super::Scope;
 pub fn validate_topic(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> Result<(), InvalidValue> {
     for (name, value) in values {
         let unknown = || InvalidValue::because(format!("Unknown topic config name: {name}"));
-        topic_key(name).ok_or_else(unknown)?.check(value)?;
+        check(topic_key(name).ok_or_else(unknown)?, value)?;
     }
     let effective = |key: &str| match values.get(key) {
         Some(own) => own.trim().parse::<i64>().ok(),
@@ -42,8 +57,10 @@ pub fn validate_topic(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
 pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> Result<(), InvalidValue> {
     for (name, value) in values {
         let key = GROUP_KEYS.iter().find(|key| key.name == name);
-        key.ok_or_else(|| InvalidValue::because(format!("Unknown group config name: {name}")))?
-            .check(value)?;
+        check(
+            key.ok_or_else(|| InvalidValue::because(format!("Unknown group config name: {name}")))?,
+            value,
+        )?;
     }
     let own = |name: &str| values.get(name).and_then(|value| value.trim().parse::<i64>().ok());
     for name in BOUNDED {
@@ -105,8 +122,8 @@ const BOUNDED: [&str; 12] = [
 /// Validates all configs of a client metrics subscription after a change (Kafka: `ClientMetricsConfigs`).
 ///
 /// # Errors
-/// The first unknown key or invalid value.
-pub fn validate_client_metrics(values: &BTreeMap<String, String>) -> Result<(), InvalidValue> {
+/// INVALID_REQUEST for an unknown key or an interval that is out of range, INVALID_CONFIG for other invalid values.
+pub fn validate_client_metrics(values: &BTreeMap<String, String>) -> Result<(), Refusal> {
     const SELECTORS: [&str; 6] = [
         "client_instance_id",
         "client_id",
@@ -117,19 +134,24 @@ pub fn validate_client_metrics(values: &BTreeMap<String, String>) -> Result<(), 
     ];
     for (name, value) in values {
         let key = CLIENT_METRICS_KEYS.iter().find(|key| key.name == name);
-        let unknown = || InvalidValue::because(format!("Unknown client metrics configuration: {name}"));
-        key.ok_or_else(unknown)?.check(value)?;
+        let unknown = format!("Unknown client metrics configuration: {name}");
+        let checked = check(key.ok_or_else(|| Refusal::new(ErrorCode::INVALID_REQUEST, unknown))?, value);
+        checked.map_err(|error| Refusal::new(ErrorCode::INVALID_CONFIG, error.to_string()))?;
     }
     let interval = values.get("interval.ms").and_then(|value| value.trim().parse::<i64>().ok());
     if let Some(interval) = interval.filter(|interval| !(100..=3_600_000).contains(interval)) {
-        return Err(InvalidValue::because(format!(
+        let message = format!(
             "Invalid value {interval} for interval.ms, interval must be between 100 and 3600000 (1 hour)"
-        )));
+        );
+        return Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
     }
     for pattern in list(values.get("match").map_or("", String::as_str)) {
         let parts: Vec<&str> = pattern.split('=').map(str::trim).collect();
         if !matches!(parts[..], [selector, value] if SELECTORS.contains(&selector) && !value.is_empty()) {
-            return Err(InvalidValue::because(format!("Illegal client matching pattern: {pattern}")));
+            return Err(Refusal::new(
+                ErrorCode::INVALID_CONFIG,
+                format!("Illegal client matching pattern: {pattern}"),
+            ));
         }
     }
     Ok(())
@@ -177,7 +199,7 @@ pub fn validate_broker_change(
         Update::PerBroker | Update::ClusterWide => {}
     }
     let Some(value) = value else { return Ok(()) };
-    key.check(value)?;
+    check(key, value)?;
     let number = value.trim().parse::<i64>().ok();
     if name == "log.retention.ms" && number.is_some_and(|age| age == 0 || age < -1) {
         let reason = "log.retention.ms must be unlimited (-1) or, greater than or equal to 1";

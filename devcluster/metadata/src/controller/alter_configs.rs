@@ -176,24 +176,10 @@ impl Controller {
                 }
             }
         }
-        self.check_resource(kind, name)?;
-        match kind {
-            ResourceType::Topic => {
-                let is_removed = |name: &str| configs::REMOVED_TOPIC_KEYS.iter().any(|key| key.name == name);
-                let mut checked = wanted.clone();
-                checked.retain(|name, value| !is_removed(name) || current.get(name) != Some(value));
-                validate_topic(&checked, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
-            }
-            ResourceType::Group => {
-                validate_group(&wanted, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
-            }
-            ResourceType::ClientMetrics => {
-                validate_client_metrics(&wanted).map_err(|e| invalid_config(e.to_string()))?;
-            }
-            ResourceType::Broker => self.check_min_isr(name, changes)?,
-            ResourceType::BrokerLogger => {
-                return Err(invalid_request("loggers have no stored configuration"));
-            }
+        // As in Kafka, a missing topic is reported only if the values are valid.
+        match self.check_resource(kind, name) {
+            Err(refusal) if refusal.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(refusal),
+            checked => self.validate(kind, name, (&current, &wanted), changes).and(checked)?,
         }
         // Records for brokers are written even if the value is unchanged, because they make the broker reload its key
         // stores.
@@ -217,6 +203,33 @@ impl Controller {
             records.push(ClearElrRecord { topic_name }.into());
         }
         Ok(records)
+    }
+
+    /// Validates the configs that a resource would have after the changes.
+    fn validate(
+        &self,
+        kind: ResourceType,
+        name: &str,
+        (current, wanted): (&BTreeMap<String, String>, &BTreeMap<String, String>),
+        changes: &Changes,
+    ) -> Result<(), Refusal> {
+        match kind {
+            ResourceType::Topic => {
+                let is_removed = |name: &str| configs::REMOVED_TOPIC_KEYS.iter().any(|key| key.name == name);
+                let mut checked = wanted.clone();
+                checked.retain(|name, value| !is_removed(name) || current.get(name) != Some(value));
+                validate_topic(&checked, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
+            }
+            ResourceType::Group => {
+                validate_group(wanted, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
+            }
+            ResourceType::ClientMetrics => validate_client_metrics(wanted)?,
+            ResourceType::Broker => self.check_min_isr(name, changes)?,
+            ResourceType::BrokerLogger => {
+                return Err(invalid_request("loggers have no stored configuration"));
+            }
+        }
+        Ok(())
     }
 
     fn check_resource(&self, kind: ResourceType, name: &str) -> Result<(), Refusal> {

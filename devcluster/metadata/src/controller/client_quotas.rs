@@ -72,16 +72,18 @@ impl Controller {
         entry: &request::EntryData,
     ) -> Result<Vec<MetadataRecord>, Refusal> {
         let known: &[(&str, bool)] = if key[0].0 == IP { &OF_ADDRESSES } else { &OF_CLIENTS };
-        // If a quota occurs twice, the last value applies, as in Kafka.
         let operations: BTreeMap<&str, &request::OpData> =
             entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect_map();
+        if operations.len() < entry.ops.len() {
+            return Err(invalid("the request names a quota of the entity twice"));
+        }
         let mut records = Vec::new();
         for (name, operation) in operations {
-            let Some((_, is_whole)) = known.iter().find(|(known, _)| *known == name) else {
-                return Err(invalid(format!("Invalid configuration key {name}")));
-            };
             let value = operation.value;
             if !operation.remove {
+                let Some((_, is_whole)) = known.iter().find(|(known, _)| *known == name) else {
+                    return Err(invalid(format!("Invalid configuration key {name}")));
+                };
                 check(name, value, *is_whole)?;
             }
             let current = self.image.quotas().get(&key).and_then(|values| values.get(name));

@@ -94,7 +94,7 @@ impl Controller {
         any_size: bool,
     ) -> Result<Target<'a>, Refusal> {
         self.check_assignment(&replicas, None)?;
-        let settled = partition.replicas.len() - partition.adding.len().min(partition.replicas.len());
+        let settled = partition.replicas.len() - partition.removing.len().min(partition.replicas.len());
         if !any_size && replicas.len() != settled {
             return Err(Refusal::new(
                 ErrorCode::INVALID_REPLICATION_FACTOR,
@@ -104,6 +104,10 @@ impl Controller {
         let mut target = Target::of(partition);
         target.removing = partition.replicas.iter().copied().filter(|id| !replicas.contains(id)).collect();
         target.adding = replicas.iter().copied().filter(|id| !partition.is_replica(*id)).collect();
+        if target.adding.is_empty() {
+            // The request repeats a reassignment, whose new replicas must still catch up.
+            target.adding = partition.adding.iter().copied().filter(|id| replicas.contains(id)).collect();
+        }
         target.removing.sort_unstable();
         target.adding.sort_unstable();
         target.replicas = replicas;

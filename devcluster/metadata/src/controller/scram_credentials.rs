@@ -16,11 +16,11 @@ use crate::refusal::Refusal;
 /// Numbers of iterations that Kafka accepts.
 const ITERATIONS: std::ops::RangeInclusive<i32> = 4_096..=16_384;
 
-/// Mechanism and record of a change, or the reason why it was rejected.
-type CredentialChange = Result<(i8, MetadataRecord), Refusal>;
+/// Record of a change, or the reason why it was rejected.
+type CredentialChange = Result<MetadataRecord, Refusal>;
 
 impl Controller {
-    /// Sets and deletes credentials. All changes of a user succeed or fail together.
+    /// Sets and deletes credentials. A request may have one change for each user.
     ///
     /// Errors per user: DUPLICATE_RESOURCE, RESOURCE_NOT_FOUND, UNACCEPTABLE_CREDENTIAL, UNSUPPORTED_SASL_MECHANISM.
     pub fn alter_user_scram_credentials(
@@ -39,14 +39,17 @@ impl Controller {
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(changes.len());
         for (user, changes) in changes {
-            let (code, message) = collect(&mut records, merge_changes(changes));
+            let (code, message) = collect(&mut records, only_change(changes));
             let result = AlterUserScramCredentialsResult::default().with_user(text(user));
             results.push(result.with_error_code(code).with_error_message(message));
         }
         Outcome::atomic(records, AlterUserScramCredentialsResponse::default().with_results(results))
     }
 
-    fn delete_credential(&self, user: &str, mechanism: i8) -> Result<(i8, MetadataRecord), Refusal> {
+    fn delete_credential(&self, user: &str, mechanism: i8) -> Result<MetadataRecord, Refusal> {
+        if user.is_empty() {
+            return Err(Refusal::new(ErrorCode::UNACCEPTABLE_CREDENTIAL, "Username must not be empty"));
+        }
         if Hash::from_wire(mechanism).is_none() {
             return Err(unknown_mechanism());
         }
@@ -54,7 +57,7 @@ impl Controller {
             let message = "Attempt to delete a user credential that does not exist";
             return Err(Refusal::new(ErrorCode::RESOURCE_NOT_FOUND, message));
         }
-        Ok((mechanism, RemoveUserScramCredentialRecord { name: user.to_owned(), mechanism }.into()))
+        Ok(RemoveUserScramCredentialRecord { name: user.to_owned(), mechanism }.into())
     }
 }
 
@@ -62,21 +65,19 @@ fn unknown_mechanism() -> Refusal {
     Refusal::new(ErrorCode::UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism")
 }
 
-/// Returns the records of a user's changes. Fails if any of them was rejected or if a mechanism occurs twice.
-fn merge_changes(changes: Vec<CredentialChange>) -> Result<Vec<MetadataRecord>, Refusal> {
-    let mut records: BTreeMap<i8, MetadataRecord> = BTreeMap::new();
-    for change in changes {
-        let (mechanism, record) = change?;
-        if records.insert(mechanism, record).is_some() {
-            let message = "A user credential cannot be altered twice in the same request";
-            return Err(Refusal::new(ErrorCode::DUPLICATE_RESOURCE, message));
-        }
+/// Returns the record of a user's change. As in Kafka, a second change is refused even for another mechanism.
+fn only_change(changes: Vec<CredentialChange>) -> Result<Option<MetadataRecord>, Refusal> {
+    let mut changes = changes.into_iter();
+    let first = changes.next().transpose()?;
+    if changes.next().is_some() {
+        let message = "A user credential cannot be altered twice in the same request";
+        return Err(Refusal::new(ErrorCode::DUPLICATE_RESOURCE, message));
     }
-    Ok(records.into_values().collect())
+    Ok(first)
 }
 
 /// Derives the stored credential from the salted password (RFC 5802). The client never sends the password itself.
-fn credential(upsertion: &ScramCredentialUpsertion) -> Result<(i8, MetadataRecord), Refusal> {
+fn credential(upsertion: &ScramCredentialUpsertion) -> Result<MetadataRecord, Refusal> {
     let refused = |message: &str| Err(Refusal::new(ErrorCode::UNACCEPTABLE_CREDENTIAL, message));
     let Some(hash) = Hash::from_wire(upsertion.mechanism) else { return Err(unknown_mechanism()) };
     if upsertion.name.is_empty() {
@@ -90,5 +91,5 @@ fn credential(upsertion: &ScramCredentialUpsertion) -> Result<(i8, MetadataRecor
     }
     let record =
         hash.credential(&upsertion.name, &upsertion.salted_password, &upsertion.salt, upsertion.iterations);
-    Ok((upsertion.mechanism, record.into()))
+    Ok(record.into())
 }

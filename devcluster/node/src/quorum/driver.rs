@@ -112,9 +112,7 @@ impl QuorumDriver<'_> {
         match self.quorum.store.read_snapshot(response.snapshot, response.position, max) {
             Ok(bytes) => {
                 let response = kr_raft::Response::FetchSnapshot(response);
-                if let Some(response) = raft_messages::response(&response, bytes) {
-                    self.env.respond(Token(id.0), response);
-                }
+                self.respond(id, &response, bytes);
             }
             Err(error) => self.env.fatal(format!("cannot read snapshot {}: {error}", response.snapshot)),
         }
@@ -195,12 +193,17 @@ impl QuorumDriver<'_> {
     fn raft_reply(&mut self, id: RequestId, response: &kr_raft::Response) {
         match response {
             kr_raft::Response::Fetch(fetch) => self.reply_raft_fetch(id, fetch, Bytes::new()),
-            other => {
-                if let Some(message) = raft_messages::response(other, Bytes::new()) {
-                    self.env.respond(Token(id.0), message);
-                }
-            }
+            other => self.respond(id, other, Bytes::new()),
         }
+    }
+
+    fn respond(&mut self, id: RequestId, response: &kr_raft::Response, bytes: Bytes) {
+        let token = Token(id.0);
+        let Some(mut message) = raft_messages::response(response, bytes) else { return };
+        if self.env.conns.header(token).is_some_and(|(_, version)| version == 0) {
+            raft_messages::remove_endpoints(&mut message);
+        }
+        self.env.respond(token, message);
     }
 
     fn reply_raft_fetch(&mut self, id: RequestId, response: &kr_raft::FetchResponse, records: Bytes) {

@@ -370,6 +370,17 @@ fn snapshot_response(r: &FetchSnapshotResponse, bytes: Bytes) -> ResponseKind {
     ResponseKind::FetchSnapshot(response)
 }
 
+/// Removes the address of the leader from a response, because version 0 cannot encode it.
+pub(crate) fn remove_endpoints(response: &mut ResponseKind) {
+    match response {
+        ResponseKind::Vote(r) => r.node_endpoints.clear(),
+        ResponseKind::BeginQuorumEpoch(r) => r.node_endpoints.clear(),
+        ResponseKind::EndQuorumEpoch(r) => r.node_endpoints.clear(),
+        ResponseKind::FetchSnapshot(r) => r.node_endpoints.clear(),
+        _ => {}
+    }
+}
+
 /// Returns the error code for an invalid request that was not passed to the raft state machine.
 pub(crate) fn code_of(request: &RequestKind, refused: Refused) -> ErrorCode {
     match (request, refused) {

@@ -113,3 +113,12 @@ fn directory_that_is_missing_at_startup_is_named_in_the_log() {
     let expected = "cannot read meta.properties; log directory /data/2 is offline";
     assert!(solo.lines.iter().any(|line| line.contains(expected)), "{:?}", solo.lines);
 }
+
+#[test]
+fn move_of_an_unknown_partition_fails_but_chooses_its_later_directory() {
+    let mut solo = Solo::start_in(&[SECOND], &[]);
+    assert_eq!(move_to(&mut solo, "later", SECOND), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    created(&mut solo, "later");
+    produce(&mut solo, "later", &[1]);
+    assert_eq!(solo.dirs_with("later-0"), [PathBuf::from(SECOND)]);
+}

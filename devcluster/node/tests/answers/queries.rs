@@ -292,3 +292,44 @@ fn controller_describes_topic_configs_in_their_normal_form() {
     let answer = answer!(solo, Controller, 4, DescribeConfigs, request);
     assert_eq!(answer.results[0].configs[0].value.as_deref(), Some("true"));
 }
+
+#[test]
+fn invalid_requests_get_the_error_codes_of_kafka() {
+    let mut solo = Solo::start(&[]);
+    let asked = m::describe_producers_request::TopicRequest::default()
+        .with_name(topic("not valid"))
+        .with_partition_indexes(vec![0]);
+    let request = m::DescribeProducersRequest::default().with_topics(vec![asked]);
+    let producers = answer!(solo, Broker, 0, DescribeProducers, request);
+    assert_eq!(producers.topics[0].partitions[0].error_code, ErrorCode::INVALID_TOPIC_EXCEPTION.0);
+    let cluster = answer!(solo, Controller, 0, DescribeCluster, m::DescribeClusterRequest::default());
+    assert_eq!(cluster.error_code, ErrorCode::INVALID_REQUEST.0);
+    let sync = answer!(solo, Broker, 5, SyncGroup, m::SyncGroupRequest::default());
+    assert_eq!(sync.error_code, ErrorCode::INCONSISTENT_GROUP_PROTOCOL.0);
+}
+
+#[test]
+fn first_version_of_a_quorum_request_is_answered() {
+    use m::begin_quorum_epoch_request::{PartitionData, TopicData};
+    let mut solo = Solo::start(&[]);
+    let stale = PartitionData::default().with_leader_id(BrokerId(7));
+    let asked =
+        TopicData::default().with_topic_name(topic("__cluster_metadata")).with_partitions(vec![stale]);
+    let request = m::BeginQuorumEpochRequest::default().with_topics(vec![asked]);
+    let answer = answer!(solo, Controller, 0, BeginQuorumEpoch, request);
+    assert_eq!(answer.topics[0].partitions[0].error_code, ErrorCode::FENCED_LEADER_EPOCH.0);
+}
+
+#[test]
+fn consumer_beyond_the_log_end_gets_no_offsets() {
+    let mut solo = Solo::start(&[]);
+    created(&mut solo, "orders");
+    let beyond = FetchPartition { fetch_offset: kr_wire::ids::Offset(5), ..FetchPartition::default() };
+    let topics = vec![FetchTopic { topic: TopicRef::Name(name("orders")), partitions: vec![beyond] }];
+    let request = FetchRequest { topics, ..FetchRequest::default() };
+    let bytes = solo.call_raw(Listener::Broker, 1, 12, |header| request.encode(header));
+    let (_, length) = kr_wire::header::decode_response_header(1, 12, &bytes).expect("a header");
+    let answer = FetchResponse::decode(12, &bytes.slice(length..)).expect("an answer");
+    let partition = &answer.topics[0].partitions[0];
+    assert_eq!((partition.error, partition.high_watermark), (ErrorCode::OFFSET_OUT_OF_RANGE, None));
+}

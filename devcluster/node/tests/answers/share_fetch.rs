@@ -233,3 +233,21 @@ fn requests_outside_a_session_are_rejected() {
     let unknown = one.fetch(&mut solo, None);
     assert_eq!(unknown.responses[0].partitions[0].error_code, ErrorCode::UNKNOWN_TOPIC_ID.0);
 }
+
+#[test]
+fn partition_without_acknowledgements_has_no_result() {
+    let (mut solo, topic) = prepared();
+    let mut member = Member::new("a", topic);
+    member.fetch(&mut solo, None);
+    let partitions = vec![acknowledge::AcknowledgePartition::default()];
+    let request = m::ShareAcknowledgeRequest::default()
+        .with_group_id(Some(m::GroupId(StrBytes::from_static_str("workers"))))
+        .with_member_id(Some(StrBytes::from_static_str("a")))
+        .with_share_session_epoch(1)
+        .with_topics(vec![
+            acknowledge::AcknowledgeTopic::default().with_topic_id(topic).with_partitions(partitions),
+        ]);
+    let answer = solo.call(Listener::Broker, 1, &RequestKind::ShareAcknowledge(request));
+    let ResponseKind::ShareAcknowledge(answer) = answer else { panic!("unexpected answer") };
+    assert_eq!((answer.error_code, answer.responses.len()), (0, 0));
+}

@@ -150,6 +150,34 @@ fn group_and_client_metrics_configs_are_validated_like_in_kafka() {
 }
 
 #[test]
+fn changes_are_accepted_and_refused_as_by_kafka() {
+    let mut cluster = with_topic();
+    for (kind, name, key, value, expected) in [
+        (CLIENT_METRICS, "x", "interval.ms", "10", ErrorCode::INVALID_REQUEST),
+        (CLIENT_METRICS, "x", "no.such.key", "10", ErrorCode::INVALID_REQUEST),
+        (CLIENT_METRICS, "x", "interval.ms", "soon", ErrorCode::INVALID_CONFIG),
+        (TOPIC, "t", "remote.storage.enable", "False", ErrorCode::NONE),
+        (TOPIC, "t", "cleanup.policy", "delete,", ErrorCode::INVALID_CONFIG),
+        (TOPIC, "missing", "retention.ms", "soon", ErrorCode::INVALID_CONFIG),
+        (TOPIC, "missing", "retention.ms", "1", ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+    ] {
+        assert_eq!(one(&mut cluster, kind, name, &[(key, 0, Some(value))]), expected, "{key}={value}");
+    }
+}
+
+#[test]
+fn defaults_of_all_brokers_have_only_dynamic_synonyms() {
+    let mut cluster = with_topic();
+    one(&mut cluster, BROKER, "", &[("compression.type", 0, Some("lz4")), ("my.plugin", 0, Some("x"))]);
+    let options = DescribeOptions { synonyms: true, ..DescribeOptions::default() };
+    let scope = cluster.controller.scope();
+    let described = scope.describe(BROKER, "", &options).unwrap();
+    let shapes: Vec<_> = described.iter().map(|entry| (entry.synonyms.len(), entry.read_only)).collect();
+    assert_eq!(shapes, [(1, false), (1, true)]);
+    assert_eq!(scope.describe(GROUP, "", &options).unwrap_err().code, ErrorCode::INVALID_REQUEST);
+}
+
+#[test]
 fn alter_configs_replaces_all_values_of_a_resource() {
     let mut cluster = with_topic();
     one(&mut cluster, TOPIC, "t", &[("retention.ms", 0, Some("1")), ("segment.ms", 0, Some("2"))]);

@@ -188,6 +188,17 @@ fn reassignment_completes_when_all_new_replicas_are_in_sync() {
 }
 
 #[test]
+fn repeated_reassignment_still_waits_for_its_new_replicas() {
+    let mut cluster = TestCluster::new();
+    cluster.start_brokers(&[1, 2, 3]);
+    cluster.create_topic("t", &[&[1, 2]]);
+    assert_eq!(reassign(&mut cluster, Some(&[1, 2, 3]), true), ErrorCode::NONE);
+    let before = cluster.partition("t", 0);
+    assert_eq!(reassign(&mut cluster, Some(&[1, 2, 3]), false), ErrorCode::NONE);
+    assert_eq!((cluster.partition("t", 0), ongoing(&mut cluster)), (before, 1));
+}
+
+#[test]
 fn reassignment_that_only_reorders_replicas_completes_immediately() {
     let mut cluster = topic_on_three_brokers();
     assert_eq!(reassign(&mut cluster, Some(&[3, 2, 1]), true), ErrorCode::NONE);

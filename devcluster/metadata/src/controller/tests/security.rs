@@ -38,7 +38,9 @@ fn quotas_are_set_changed_and_removed() {
     assert_eq!(alter(quota(&user, &[("producer_byte_rate", Some(5.0))])), (0, ErrorCode::NONE), "no change");
     assert_eq!(alter(quota(&user, &[("producer_byte_rate", None)])), (1, ErrorCode::NONE));
     assert_eq!(alter(quota(&user, &[("producer_byte_rate", None)])), (0, ErrorCode::NONE), "already gone");
+    assert_eq!(alter(quota(&user, &[("connection_creation_rate", None)])), (0, ErrorCode::NONE), "never set");
     for bad in [
+        quota(&user, &[("producer_byte_rate", Some(5.0)); 2]),
         quota(&[], &[("producer_byte_rate", Some(5.0))]),
         quota(&user, &[("connection_creation_rate", Some(5.0))]),
         quota(&user, &[("producer_byte_rate", Some(0.5))]),
@@ -75,7 +77,13 @@ fn scram_credentials_are_derived_from_the_salted_password() {
     assert_eq!(alter(vec![upsertion(1, 100)], vec![]), (0, ErrorCode::UNACCEPTABLE_CREDENTIAL));
     assert_eq!(alter(vec![upsertion(9, 4096)], vec![]), (0, ErrorCode::UNSUPPORTED_SASL_MECHANISM));
     assert_eq!(alter(vec![upsertion(1, 4096); 2], vec![]), (0, ErrorCode::DUPLICATE_RESOURCE));
-    assert_eq!(alter(vec![upsertion(1, 4096), upsertion(2, 4096)], vec![]), (2, ErrorCode::NONE));
+    assert_eq!(
+        alter(vec![upsertion(1, 4096), upsertion(2, 4096)], vec![]),
+        (0, ErrorCode::DUPLICATE_RESOURCE)
+    );
+    for mechanism in [1, 2] {
+        assert_eq!(alter(vec![upsertion(mechanism, 4096)], vec![]), (1, ErrorCode::NONE));
+    }
     assert_eq!(alter(vec![], vec![deletion]), (1, ErrorCode::NONE));
     let left: Vec<_> = cluster.controller.image().scram().values().collect();
     assert_eq!((left.len(), left[0].stored_key.len(), left[0].server_key.len()), (1, 64, 64));

@@ -2,7 +2,8 @@
 //!
 //! versions: 1-2
 //! behaviours: copies the log in the background, then replaces it; a request for the current directory cancels the move;
-//! for a replica that does not exist yet, remembers the directory and returns REPLICA_NOT_AVAILABLE
+//! for a replica that does not exist yet, remembers the directory and returns REPLICA_NOT_AVAILABLE, or
+//! UNKNOWN_TOPIC_OR_PARTITION if its partition does not exist either
 //! kips: 113, 858
 //! left out: throttling
 
@@ -40,9 +41,13 @@ pub(crate) fn handle(
                         moves.push((key, to.to_owned()));
                         ErrorCode::NONE
                     }
-                    (Ok(()), Err(_)) => {
+                    (Ok(()), Err(code)) => {
                         dirs.want(topic.name.as_str(), (*index).into(), to.to_owned());
-                        ErrorCode::REPLICA_NOT_AVAILABLE
+                        if code == ErrorCode::NOT_LEADER_OR_FOLLOWER {
+                            ErrorCode::REPLICA_NOT_AVAILABLE
+                        } else {
+                            code
+                        }
                     }
                 };
                 AlterReplicaLogDirPartitionResult::default()

@@ -34,6 +34,8 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCl
         Listener::Controller => (CONTROLLERS, described_controllers(view, ctx), view.controller),
     };
     if let Some((code, message)) = mismatch(request.endpoint_type, expected) {
+        // Version 0 has neither endpoint types nor their errors.
+        let code = if ctx.version == 0 { ErrorCode::INVALID_REQUEST } else { code };
         let response = DescribeClusterResponse::default()
             .with_error_code(code.0)
             .with_error_message(Some(StrBytes::from_string(message)));

@@ -5,6 +5,8 @@
 //! kips: 664
 //! left out: nothing
 
+use kr_kafka::topic_name;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
@@ -38,6 +40,9 @@ pub(crate) fn handle(
                 Ok((_, partition)) => {
                     let producers = partition.log.producers();
                     answer.with_active_producers(producers.iter().map(state).collect())
+                }
+                Err(_) if topic_name::check(&topic.name).is_err() => {
+                    answer.with_error_code(ErrorCode::INVALID_TOPIC_EXCEPTION.0)
                 }
                 Err(code) => answer.with_error_code(code.0),
             }

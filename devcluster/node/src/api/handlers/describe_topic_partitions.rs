@@ -45,7 +45,7 @@ pub(crate) fn handle(
         allowed.map_err(|code| denied.push(failed(TopicName(name.to_owned().into()), code))).is_ok()
     };
     let mut response = describe(view.image, request, limit, is_visible);
-    for topic in &mut response.topics {
+    for topic in response.topics.iter_mut().filter(|topic| topic.error_code != ErrorCode::INVALID_REQUEST.0) {
         let name = topic.name.as_ref().map_or("", |name| name.as_str());
         topic.topic_authorized_operations = access.operations(ResourceType::Topic, name);
     }
@@ -65,7 +65,8 @@ fn describe(
         None => ("", 0),
     };
     let response = DescribeTopicPartitionsResponse::default();
-    if first < 0 {
+    let is_listed = request.topics.is_empty() || request.topics.iter().any(|t| t.name.as_str() == from);
+    if first < 0 || request.cursor.is_some() && !is_listed {
         let refused = request.topics.iter().map(|t| failed(t.name.clone(), ErrorCode::INVALID_REQUEST));
         return response.with_topics(refused.collect());
     }
@@ -236,8 +237,10 @@ mod tests {
     #[test]
     fn topics_before_the_cursor_are_not_repeated() {
         let image = image(&[("a", 1), ("c", 1)]);
-        let (topics, _) = page(&image, &request(&["a", "c"], Some(("b", 5))), 10);
+        let (topics, _) = page(&image, &request(&["a", "c"], Some(("c", 0))), 10);
         assert_eq!(topics, ["c:0 0"]);
+        let (topics, _) = page(&image, &request(&["c"], Some(("b", 0))), 10);
+        assert!(topics[0].starts_with("c:42"), "the cursor must name a requested topic: {topics:?}");
     }
 
     #[test]

@@ -34,6 +34,9 @@ use crate::request::{Answer, Context, refusals};
 const DISABLED: &str = "the consumer rebalance protocol is disabled: run `kr feature upgrade group.version=1`, or set \
                         group.protocol=classic";
 
+/// First version of SyncGroup that must name the protocol (KIP-559).
+const FIRST_SYNC_WITH_PROTOCOL: i16 = 5;
+
 /// Handles JoinGroup.
 pub(crate) fn join(driver: &mut GroupDriver<'_>, ctx: &Context, request: JoinGroupRequest) -> Answer {
     driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::Join(request)])
@@ -41,6 +44,15 @@ pub(crate) fn join(driver: &mut GroupDriver<'_>, ctx: &Context, request: JoinGro
 
 /// Handles SyncGroup.
 pub(crate) fn sync(driver: &mut GroupDriver<'_>, ctx: &Context, request: SyncGroupRequest) -> Answer {
+    if ctx.version >= FIRST_SYNC_WITH_PROTOCOL
+        && (request.protocol_type.is_none() || request.protocol_name.is_none())
+    {
+        return refusals::answer(
+            &request.into(),
+            ErrorCode::INCONSISTENT_GROUP_PROTOCOL,
+            "the protocol is missing",
+        );
+    }
     driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::Sync(request)])
 }
 

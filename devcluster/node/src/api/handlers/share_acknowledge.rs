@@ -23,7 +23,7 @@ use crate::request::{Answer, Context};
 pub(crate) fn handle(
     driver: &mut ShareDriver<'_>,
     ctx: &Context,
-    request: ShareAcknowledgeRequest,
+    mut request: ShareAcknowledgeRequest,
 ) -> Answer {
     let refused = |code: ErrorCode| {
         let response = ShareAcknowledgeResponse::default().with_error_code(code.0);
@@ -40,6 +40,11 @@ pub(crate) fn handle(
     if let Err(code) = driver.shares.sessions.acknowledge(&member, request.share_session_epoch) {
         return refused(code);
     }
+    // As in Kafka, a partition without acknowledgements has no result.
+    request
+        .topics
+        .iter_mut()
+        .for_each(|topic| topic.partitions.retain(|p| !p.acknowledgement_batches.is_empty()));
     let asked = acknowledgements!(request.topics).collect();
     let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     let ends_session = request.share_session_epoch == ENDS;

@@ -75,6 +75,9 @@ impl GroupShard {
         id: &Arc<str>,
         may_create: bool,
     ) -> Result<ShareDraft, Refusal> {
+        if id.is_empty() {
+            return Err(Refusal::new(ErrorCode::INVALID_GROUP_ID, "the group id is empty"));
+        }
         let draft = self.open_group::<Share>(id, may_create)?;
         match draft.group.is_empty() {
             true => Ok(draft),

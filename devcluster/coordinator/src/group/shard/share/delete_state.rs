@@ -112,7 +112,7 @@ fn response(
 ) -> DeleteShareGroupOffsetsResponseTopic {
     let mut topic = DeleteShareGroupOffsetsResponseTopic::default()
         .with_topic_name(name.clone())
-        .with_topic_id(known.map(|known| known.id.0).unwrap_or_default());
+        .with_topic_id(known.filter(|_| has_state).map(|known| known.id.0).unwrap_or_default());
     let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     match (known, has_state) {
         (_, true) => {}
