@@ -56,9 +56,9 @@ class Connection:
         self._stream.close()
         self.socket.close()
 
-    def send(self, name, version, fields):
+    def send(self, name, version, fields, client_id=None):
         self._sent = self._schemas.key(name), version
-        frame = self._schemas.encode(*self._sent, fields)
+        frame = self._schemas.encode(*self._sent, fields, client_id)
         self.socket.sendall(struct.pack(">i", len(frame)) + frame)
 
     def receive(self):

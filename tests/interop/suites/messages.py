@@ -1,5 +1,6 @@
 """Encodes requests and decodes responses using the message schemas in Apache Kafka's kafka-clients jar."""
 
+import functools
 import io
 import json
 import re
@@ -32,11 +33,32 @@ class Schemas:
         """The key of an API."""
         return next(key for key, schema in self._requests.items() if schema["name"] == f"{name}Request")
 
-    def encode(self, key, version, fields):
+    def encode(self, key, version, fields, client_id=None):
         """The frame of a request; fields that are missing have their defaults, those of other versions are left out."""
         writer = _Writer(self._requests[key], version)
-        header = struct.pack(">hhih", key, version, 0, -1)
+        client = struct.pack(">h", -1) if client_id is None else struct.pack(">h", len(client_id)) + client_id.encode()
+        header = struct.pack(">hhi", key, version, 0) + client
         return header + (b"\0" if writer.flexible else b"") + writer.struct(self._requests[key]["fields"], fields)
+
+    def places(self, key, version, fields):
+        """Every field and list element in one version of a request: its path, type, value, and whether it may be null."""
+        message = _Message(self._requests[key], version)
+
+        def walk(path, field, value):
+            kind = field["type"]
+            yield path, kind, value, _has(field.get("nullableVersions", "none"), version)
+            if kind.startswith("[]"):
+                for index, inner in enumerate(value or ()):
+                    yield from walk((*path, index), field | {"type": kind[2:], "nullableVersions": "none"}, inner)
+            elif isinstance(value, dict) and value:
+                yield from of_struct(path, message.struct_fields(field), value)
+
+        def of_struct(path, schema, values):
+            for field in schema:
+                if _has(field["versions"], version):
+                    yield from walk((*path, field["name"]), field, values.get(field["name"], _default(field)))
+
+        return list(of_struct((), self._requests[key]["fields"], fields))
 
     def decode(self, key, version, frame):
         """The fields of a response; fails when bytes are missing or left over."""
@@ -52,6 +74,7 @@ class Schemas:
         return fields
 
 
+@functools.cache
 def _has(versions, version):
     low, _, high = versions.removesuffix("+").partition("-")
     if low == "none":
@@ -68,6 +91,10 @@ class _Message:
         self.version = version
         self.flexible = _has(schema["flexibleVersions"], version)
         self._structs = {common["name"]: common["fields"] for common in schema.get("commonStructs", [])}
+
+    def struct_fields(self, field):
+        """The fields of a struct, which may be declared elsewhere in the message."""
+        return field.get("fields") or self._structs[field["type"]]
 
 
 class _Reader(_Message):
@@ -132,7 +159,7 @@ class _Reader(_Message):
             return taken.decode() if kind == "string" and taken is not None else taken
         if _has(field.get("nullableVersions", "none"), self.version) and self.number("int8") < 0:
             return None
-        return self.fields(field.get("fields") or self._structs[kind])
+        return self.fields(self.struct_fields(field))
 
 
 class _Writer(_Message):
@@ -148,10 +175,16 @@ class _Writer(_Message):
         return self.varint(value + 1) if self.flexible else struct.pack(_NUMBERS[kind], value)
 
     def struct(self, schema, values):
-        """A struct; tagged fields keep their defaults."""
-        present = [field for field in schema if _has(field["versions"], self.version) and "tag" not in field]
-        written = b"".join(self.value(field, values.get(field["name"], _default(field))) for field in present)
-        return written + (b"\0" if self.flexible else b"")
+        """A struct; tagged fields are written only if they have a value."""
+        present = [field for field in schema if _has(field["versions"], self.version)]
+        untagged = [field for field in present if "tag" not in field]
+        written = b"".join(self.value(field, values.get(field["name"], _default(field))) for field in untagged)
+        if not self.flexible:
+            return written
+        given = [field for field in present if "tag" in field and field["name"] in values]
+        tagged = sorted((field["tag"], self.value(field, values[field["name"]])) for field in given)
+        tags = b"".join(self.varint(tag) + self.varint(len(value)) + value for tag, value in tagged)
+        return written + self.varint(len(tagged)) + tags
 
     def value(self, field, value):
         kind = field["type"]
@@ -173,7 +206,7 @@ class _Writer(_Message):
         if value is None:
             return struct.pack(">b", -1)
         mark = struct.pack(">b", 1) if _has(field.get("nullableVersions", "none"), self.version) else b""
-        return mark + self.struct(field.get("fields") or self._structs[kind], value)
+        return mark + self.struct(self.struct_fields(field), value)
 
 
 def _default(field):
@@ -184,4 +217,4 @@ def _default(field):
         return []
     if kind in _NUMBERS:
         return str(default).lower() == "true" if kind == "bool" else int(str(default or 0), 0)
-    return {"uuid": uuid.UUID(int=0), "bytes": b""}.get(kind, default or "")
+    return {"uuid": uuid.UUID(int=0), "bytes": b"", "records": b"", "string": default or ""}.get(kind, {})

@@ -10,7 +10,7 @@ class WaitTimeout(AssertionError):
     """A condition was not met in time."""
 
 
-def until(what, met, seconds=60, state=None):
+def until(what, met, seconds=60, state=None, poll=POLL):
     """Polls `met` until it is true and returns its value; `state` describes what was last seen."""
     deadline = time.monotonic() + seconds
     while True:
@@ -20,7 +20,7 @@ def until(what, met, seconds=60, state=None):
         if time.monotonic() > deadline:
             seen = f"; seen: {state()}" if state else ""
             raise WaitTimeout(f"waited {seconds} s until {what}{seen}")
-        time.sleep(POLL)
+        time.sleep(poll)
 
 
 def run(command, stdin=None, seconds=120, env=None, check=True):
