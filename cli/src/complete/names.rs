@@ -43,7 +43,7 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
         Kind::Operations => texts(Operation::ALL.iter().map(|operation| operation.name())),
         Kind::Apis => texts(Api::all().filter(|api| is_served(*api)).map(Api::name)),
         Kind::Errors => texts(ErrorCode::all().map(ErrorCode::name)),
-        Kind::ChaosFaults => texts(ChaosKind::ALL.map(ChaosKind::name)),
+        Kind::ChaosFaults => texts(ChaosKind::of_cluster().map(ChaosKind::name)),
         Kind::ClientFindings => texts(FindingKind::ALL.map(FindingKind::name)),
         Kind::DoctorChecks => texts(kr_ops::doctor::checks().map(|check| check.id)),
         Kind::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),

@@ -125,7 +125,9 @@ fn forced_rebalance_reaches_the_coordinator_of_a_group() {
     let mut consumer = consumer.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("kr runs");
     let has_joined = within(TIMEOUT, || user.kr(&["dev", "rebalance", "billing"]).status.success());
     let forced = has_joined.then(|| user.item(&["dev", "rebalance", "--all"]));
+    let eviction = user.kr(&["dev", "rebalance", "billing", "--evict"]);
     consumer.kill().and_then(|()| consumer.wait()).expect("the consumer ends");
+    assert!(!eviction.status.success() && text(&eviction.stderr).contains("only one member"), "{eviction:?}");
     let forced = forced.expect("the consumer has joined");
     assert_eq!((&forced["group"], &forced["members"]), (&json!("billing"), &json!(1)));
     assert_eq!(user.item(&["dev", "kill", "@coordinator:billing"])["node"], forced["coordinator"]);
@@ -159,7 +161,7 @@ fn chaos_prints_the_schedule_of_its_seed_and_leaves_stdout_to_the_command() {
     assert!(printed.contains("no fault was injected"), "{printed}");
     assert_eq!(printed, run("5"));
     assert_ne!(printed.lines().nth(1), run("6").lines().nth(1));
-    for option in [["--seed", "5"], ["--faults", "node"]] {
+    for option in [["--seed", "5"], ["--faults", "node"], ["--restarts", "1"]] {
         let (code, message) = user.fails(&[&["dev", "run"], &option[..], &["--", "true"]].concat());
         assert!(code == 2 && message.contains("--chaos"), "{message}");
     }
@@ -173,4 +175,24 @@ fn chaos_hits_the_first_write_of_the_command() {
     let output = user.kr(&[&options[..], &["sh", "-c", script, env!("CARGO_BIN_EXE_kr")]].concat());
     assert_eq!(text(&output.stdout), "order\n", "the producer is idempotent: {output:?}");
     assert!(text(&output.stderr).contains(": lost-ack "), "{output:?}");
+}
+
+#[test]
+fn chaos_kills_all_processes_of_the_command_and_returns_the_exit_code_of_its_last_start() {
+    let user = User::new();
+    // The first start leaves one process without the variable of the run, and one without its parent. The test ends only
+    // when both have closed their output.
+    let script = r#"
+        orders=$("$0" consume orders)
+        [ -n "$orders" ] && echo "$orders" && exit 7
+        env -i sleep 600 &
+        (sleep 600 &)
+        echo order | "$0" produce orders
+        wait
+        echo survived"#;
+    let options = ["dev", "run", "-n", "1", "--topic", "orders:1", "--chaos", "--faults", "none"];
+    let command = ["--restarts", "1", "--", "sh", "-c", script, env!("CARGO_BIN_EXE_kr")];
+    let output = user.kr(&[&options[..], &command].concat());
+    assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(7), "order\n"), "{output:?}");
+    assert!(text(&output.stderr).contains(": restart 1"), "{output:?}");
 }

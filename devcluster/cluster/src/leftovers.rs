@@ -93,7 +93,7 @@ pub async fn end_processes(state: &State) {
 }
 
 /// Returns the processes of this user that have the variable of this run.
-fn processes(run: &str) -> Vec<Pid> {
+pub(crate) fn processes(run: &str) -> Vec<Pid> {
     let variable = format!("{RUN_VARIABLE}={run}");
     if cfg!(target_os = "linux") { processes_in_proc(&variable) } else { processes_by_ps(&variable) }
 }

@@ -32,13 +32,14 @@ mod traffic;
 mod up;
 
 pub use kr_node::{
-    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RequestOutcome, RuleError, RuleState,
-    RuleStatus, Selector, SelectorError, Source, injectable_errors, parse_feature_level,
+    Api, Chance, ErrorName, FaultAction, FaultRule, GroupAction, Profile, RequestOutcome, RuleError,
+    RuleState, RuleStatus, Selector, SelectorError, Source, injectable_errors, parse_feature_level,
 };
 pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
 pub use crate::address_map::address_map;
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
+pub use crate::chaos::process_tree::kill_command;
 pub use crate::chaos::run::{Chaos, ChaosEvent, ChaosSummary};
 pub use crate::chaos::schedule::{ChaosKind, Schedule, Step};
 pub use crate::cluster::control::{Remote, RemoteError, Reply, Request};

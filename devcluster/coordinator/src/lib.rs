@@ -24,7 +24,7 @@ pub use group::config::{
 pub use group::effects::Output;
 pub use group::offsets::{join_offset_fetch, split_offset_fetch};
 pub use group::request::{Caller, GroupRequest, GroupResponse, HiddenTopics, SharePartitionsOfTopic};
-pub use group::shard::forced_rebalance::ForcedRebalance;
+pub use group::shard::forced_rebalance::{ForcedRebalance, GroupAction};
 pub use group::shard::{GroupShard, TopicPartitions};
 pub use group::share::{ShareCallId, ShareStateResults};
 pub use group::streams::{MISSING_INTERNAL_TOPICS, topics_of};

@@ -33,7 +33,7 @@ mod start;
 mod status;
 mod view;
 
-pub use kr_coordinator::ForcedRebalance;
+pub use kr_coordinator::{ForcedRebalance, GroupAction};
 pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 

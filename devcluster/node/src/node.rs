@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_collections::CollectMap as _;
-use kr_coordinator::ForcedRebalance;
+use kr_coordinator::{ForcedRebalance, GroupAction};
 use kr_log::LogError;
 use kr_metadata::image::ResourceType;
 use kr_wire::ids::NodeId;
@@ -143,12 +143,17 @@ impl Node {
 
     /// Starts a rebalance of one group, or of all groups that this node coordinates. Returns the groups that exist, or
     /// `None` if this node is not the coordinator. The effects are returned by [`Node::poll_output`].
-    pub fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
+    pub fn force_rebalance(
+        &mut self,
+        only: Option<&str>,
+        action: GroupAction,
+        now: Now,
+    ) -> Option<Vec<ForcedRebalance>> {
         self.env.now = now;
         if self.env.has_stopped {
             return None;
         }
-        let forced = self.with_broker(|broker| broker.group_driver().force_rebalance(only))?;
+        let forced = self.with_broker(|broker| broker.group_driver().force_rebalance(only, action))?;
         self.settle();
         forced
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_node::{CleaningToken, Event, FlushToken, ForcedRebalance};
+use kr_node::{CleaningToken, Event, FlushToken, ForcedRebalance, GroupAction};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::cleaner::CleaningResult;
@@ -54,7 +54,7 @@ pub(crate) enum NodeMessage<S> {
     /// Delay the links to these ports, and no others.
     SlowDown(BTreeMap<u16, Duration>),
     /// Start a rebalance of one group, or of all groups.
-    Rebalance(Option<String>, oneshot::Sender<Option<Vec<ForcedRebalance>>>),
+    Rebalance(Option<String>, GroupAction, oneshot::Sender<Option<Vec<ForcedRebalance>>>),
     /// A flush is complete or has failed.
     Flushed(FlushToken, Result<(), String>),
     /// A cleaning needs its log or has failed.
@@ -148,13 +148,14 @@ impl<S> NodeHandle<S> {
     pub async fn force_rebalance(
         &self,
         only: Option<&str>,
+        action: GroupAction,
         patience: Duration,
     ) -> Option<Vec<ForcedRebalance>> {
         if self.is_paused() {
             return None;
         }
         let (answer, forced) = oneshot::channel();
-        self.sender.send(NodeMessage::Rebalance(only.map(str::to_owned), answer)).ok()?;
+        self.sender.send(NodeMessage::Rebalance(only.map(str::to_owned), action, answer)).ok()?;
         tokio::time::timeout(patience, forced).await.ok()?.ok()?
     }
 

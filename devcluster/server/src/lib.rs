@@ -55,7 +55,12 @@ pub trait Core: 'static {
     }
 
     /// Starts a rebalance of one group or of all, like [`kr_node::Node::force_rebalance`].
-    fn force_rebalance(&mut self, _only: Option<&str>, _now: Now) -> Option<Vec<kr_node::ForcedRebalance>> {
+    fn force_rebalance(
+        &mut self,
+        _only: Option<&str>,
+        _action: kr_node::GroupAction,
+        _now: Now,
+    ) -> Option<Vec<kr_node::ForcedRebalance>> {
         None
     }
 

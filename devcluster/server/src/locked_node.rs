@@ -3,7 +3,9 @@
 use std::io;
 
 use kr_log::DirLock;
-use kr_node::{Event, ForcedRebalance, Node, NodeStatus, Observation, ObservedDetail, Output, SocketRules};
+use kr_node::{
+    Event, ForcedRebalance, GroupAction, Node, NodeStatus, Observation, ObservedDetail, Output, SocketRules,
+};
 use kr_wire::time::{Mono, Now};
 
 use crate::Core;
@@ -79,8 +81,13 @@ impl Core for LockedNode {
         self.node.socket_rules()
     }
 
-    fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
-        let rebalances = self.node.force_rebalance(only, now);
+    fn force_rebalance(
+        &mut self,
+        only: Option<&str>,
+        action: GroupAction,
+        now: Now,
+    ) -> Option<Vec<ForcedRebalance>> {
+        let rebalances = self.node.force_rebalance(only, action, now);
         self.report_requests();
         rebalances
     }

@@ -245,8 +245,8 @@ impl<C: Core> NodeLoop<C> {
             }
             NodeMessage::CutOff(ports) => self.hub.cut_off(ports),
             NodeMessage::SlowDown(delays) => self.slow_links.set_delays(delays),
-            NodeMessage::Rebalance(only, answer) => {
-                drop(answer.send(self.core.force_rebalance(only.as_deref(), Clock::now())));
+            NodeMessage::Rebalance(only, action, answer) => {
+                drop(answer.send(self.core.force_rebalance(only.as_deref(), action, Clock::now())));
             }
             NodeMessage::Flushed(token, result) => {
                 self.core.handle(Event::Flushed { token, result }, Clock::now());

@@ -8,6 +8,8 @@ use crate::commands::prelude::*;
 
 /// Value of `--faults` that selects every kind.
 const ALL: &str = "all";
+/// Value of `--faults` that leaves only the restarts.
+const NONE: &str = "none";
 
 /// Options for a random schedule of faults.
 #[derive(Debug, Args)]
@@ -23,14 +25,20 @@ pub(super) struct ChaosArgs {
     /// Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all
     /// but reject]
     #[arg(long, value_name = "KINDS", value_delimiter = ',', requires = "chaos")]
-    #[arg(value_parser = PossibleValuesParser::new(ChaosKind::ALL.map(ChaosKind::name).into_iter().chain([ALL])))]
+    #[arg(value_parser = PossibleValuesParser::new(ChaosKind::of_cluster().map(ChaosKind::name).chain([ALL, NONE])))]
     faults: Vec<String>,
+
+    /// Also kill the command and all its processes with SIGKILL, and start it again, up to this many times
+    #[arg(long, value_name = "NUMBER", requires = "chaos")]
+    restarts: Option<u16>,
 }
 
 /// Running schedule, with its seed.
 pub(super) struct ChaosRun {
     chaos: Chaos,
     seed: u64,
+    /// Number of restarts so far.
+    restarts: u64,
 }
 
 impl ChaosArgs {
@@ -46,7 +54,8 @@ impl ChaosArgs {
         let (seed, state) = (self.seed.unwrap_or_else(Schedule::random_seed), cluster.state());
         let schedule = Schedule {
             seed,
-            kinds: ChaosKind::ALL.into_iter().filter(is_selected).collect(),
+            kinds: ChaosKind::of_cluster().filter(is_selected).collect(),
+            restarts: self.restarts.unwrap_or(0),
             brokers: state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect(),
             nodes: state.nodes.len(),
         };
@@ -54,7 +63,7 @@ impl ChaosArgs {
             "chaos: seed {seed}; the time starts when the command first produces or consumes"
         ));
         print_steps(&schedule.round(0), context);
-        Some(ChaosRun { chaos: Chaos::start(cluster.clone(), schedule).await, seed })
+        Some(ChaosRun { chaos: Chaos::start(cluster.clone(), schedule).await, seed, restarts: 0 })
     }
 }
 
@@ -67,9 +76,16 @@ impl ChaosRun {
         }
     }
 
+    /// Reports that the command was killed.
+    pub(super) fn note_restart(&mut self, context: &mut Context) {
+        self.restarts += 1;
+        context.warn("chaos: killed the command; starting it again");
+    }
+
     /// Stops the schedule and prints what it has hit.
     pub(super) async fn finish(self, exit: Exit, context: &mut Context) {
-        let summary = self.chaos.stop().await;
+        let mut summary = self.chaos.stop().await;
+        summary.hits.insert(ChaosKind::Restart, self.restarts);
         context.warn(&describe(&summary));
         if exit != Exit::DONE {
             context
@@ -83,6 +99,7 @@ pub(super) fn print_event(event: &ChaosEvent, context: &mut Context) {
     match event {
         ChaosEvent::Round(steps) => print_steps(steps, context),
         ChaosEvent::Skipped(step, reason) => context.note(&format!("chaos: {step} is skipped: {reason}")),
+        ChaosEvent::Restart => {}
     }
 }
 

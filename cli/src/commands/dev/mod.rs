@@ -31,6 +31,7 @@ mod ready;
 mod rebalance;
 mod registry_args;
 mod renew;
+mod restart;
 mod rules;
 mod run;
 mod security_args;
@@ -70,7 +71,9 @@ Examples:
     #[command(after_help = "Examples:\n  kr dev down\n  kr dev down --all --delete")]
     Down(down::DownArgs),
     /// Run a command with a temporary cluster
-    #[command(after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --chaos -- ./run-tests")]
+    #[command(
+        after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --chaos -- ./run-tests\n  kr dev run --chaos --restarts 3 -- ./process-orders"
+    )]
     Run(run::RunArgs),
     /// Give a test fixture a cluster that ends with the process of the tests
     #[command(subcommand)]

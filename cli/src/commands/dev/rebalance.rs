@@ -8,9 +8,13 @@ use crate::commands::prelude::*;
 const EXAMPLES: &str = "Examples:
   kr dev rebalance billing
   kr dev rebalance --all
+  kr dev rebalance billing --evict
 
 The members of a classic group must join again. Those of a consumer, share or streams group must give up all their
-partitions or tasks, and are then assigned them again. Members notice it with their next heartbeat.";
+partitions or tasks, and are then assigned them again. Members notice it with their next heartbeat.
+
+Members usually get the same partitions again. With --evict, partitions change their owner: one member loses them as
+after a session timeout, and joins again when the others have had them for a second.";
 
 /// Arguments of `kr dev rebalance`.
 #[derive(Debug, Args)]
@@ -23,6 +27,10 @@ pub struct RebalanceArgs {
     /// Rebalance all groups that have members
     #[arg(long, conflicts_with = "groups")]
     all: bool,
+
+    /// Move the partitions of one member to the others for a moment
+    #[arg(long)]
+    evict: bool,
 
     #[command(flatten)]
     name: WhichArgs,
@@ -45,23 +53,37 @@ pub async fn run(args: RebalanceArgs, context: &mut Context) -> Result<Exit, Cli
     let remote = running(context, &args.name.name(context)?)?;
     let mut report = Report::default();
     if args.all {
-        report.items = remote.rebalance(None).await.map_err(remote_error)?;
-        report.items.retain(|group| group.members > 0);
+        report.items = remote.rebalance(None, args.evict).await.map_err(remote_error)?;
+        report.items.retain(|group| obstacle(group, args.evict).is_none());
         if report.items.is_empty() {
-            context.note("warning: no running coordinator has a group with members");
+            let wanted = if args.evict { "in which a member can be evicted" } else { "with members" };
+            context.note(&format!("warning: no running coordinator has a group {wanted}"));
         }
     }
     for group in args.groups {
-        let message = match remote.rebalance(Some(group.clone())).await {
-            Ok(found) if found.iter().all(|found| found.members > 0) => {
-                report.items.extend(found);
-                continue;
+        let message = match remote.rebalance(Some(group.clone()), args.evict).await {
+            Ok(found) => {
+                let Some(obstacle) = found.iter().find_map(|found| obstacle(found, args.evict)) else {
+                    report.items.extend(found);
+                    continue;
+                };
+                format!("group {group:?} {obstacle}")
             }
-            Ok(_) => format!("group {group:?} has no members"),
             Err(RemoteError::Refused { message, .. }) => message,
             Err(error) => return Err(remote_error(error)),
         };
         report.failures.push(Failure::new("NOT_POSSIBLE", group, message));
     }
     context.show(&report)
+}
+
+/// Returns the reason why nothing happens to a group.
+fn obstacle(group: &RebalancedGroup, evict: bool) -> Option<&'static str> {
+    match group.members {
+        0 => Some("has no members"),
+        _ if group.evicts || !evict => None,
+        _ if group.protocol == "share" => Some("is a share group, whose members do not own partitions"),
+        1 => Some("has only one member, so no other can take its partitions"),
+        _ => Some("is already waiting for an eviction"),
+    }
 }

@@ -10,7 +10,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use clap::Args;
-use kr_devcluster::{Cluster, End, RUN_VARIABLE, end_processes, run_id};
+use kr_devcluster::{ChaosEvent, Cluster, End, RUN_VARIABLE, end_processes, run_id};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
@@ -20,6 +20,7 @@ use super::clusters::ready_timeout;
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
 use super::launch::{start_for_tests, wait_until_ready};
+use super::restart;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
@@ -112,17 +113,23 @@ async fn with_cluster(
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let variables = variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?;
     let mut chaos = args.chaos.start(cluster, context).await;
-    let child = Command::new(program)
+    let mut command = Command::new(program);
+    command
         .args(arguments)
         .env_clear()
         .envs(context.environment.variables())
         .envs(variables)
         .env(RUN_VARIABLE, run_id(&cluster.state()))
-        .kill_on_drop(true)
-        .spawn();
-    let exit = match child {
-        Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
-        Err(error) => return Ok(report_spawn_failure(program, error, context)),
+        .kill_on_drop(true);
+    let exit = loop {
+        let exit = match command.spawn() {
+            Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
+            Err(error) => return Ok(report_spawn_failure(program, error, context)),
+        };
+        match exit {
+            Some(exit) => break exit,
+            None => chaos.iter_mut().for_each(|chaos| chaos.note_restart(context)),
+        }
     };
     // A killed test runner could not end its workers. Otherwise, processes that remain are wanted, such as build daemons.
     if BY_SIGNAL.contains(&exit.0) {
@@ -137,23 +144,30 @@ async fn with_cluster(
     Ok(exit)
 }
 
-/// Waits for the command and forwards signals to it. A command that ignores them is still waited for.
+/// Waits for the command and forwards signals to it. A command that ignores them is still waited for. Returns `None`
+/// if the schedule has killed it for a restart.
 async fn wait_for_command(
     mut child: Child,
     cluster: &Cluster,
     mut chaos: Option<&mut ChaosRun>,
     signals: &mut CommandSignals,
     context: &mut Context,
-) -> Result<Exit, CliError> {
-    let mut has_cluster = true;
+) -> Result<Option<Exit>, CliError> {
+    let failed = |error| CliError::internal("cannot wait for the command").caused_by(error);
+    let (mut has_cluster, mut is_interrupted) = (true, false);
     loop {
         tokio::select! {
-            status = child.wait() => {
-                let failed = |error| CliError::internal("cannot wait for the command").caused_by(error);
-                return Ok(exit_of(status.map_err(failed)?));
+            status = child.wait() => return Ok(Some(exit_of(status.map_err(failed)?))),
+            received = signals.next() => {
+                is_interrupted = true;
+                forward_signal(received, &child);
             }
-            received = signals.next() => forward_signal(received, &child),
-            event = ChaosRun::next_event(chaos.as_deref_mut()) => chaos::print_event(&event, context),
+            event = ChaosRun::next_event(chaos.as_deref_mut()) => {
+                if event == ChaosEvent::Restart && has_cluster && !is_interrupted {
+                    return Ok(restart::kill(&mut child, cluster).await.map_err(failed)?.map(exit_of));
+                }
+                chaos::print_event(&event, context);
+            }
             end = cluster.ended(), if has_cluster => {
                 has_cluster = false;
                 if end == End::DirectoryDeleted {

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use kr_node::{FaultAction, FaultRule, RuleState, RuleStatus};
+use kr_node::{FaultAction, FaultRule, GroupAction, RuleState, RuleStatus};
 use kr_wire::api::ApiKey;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 use super::schedule::{ChaosKind, Schedule, Step, StepAction, times};
 use crate::cluster::Cluster;
 use crate::faults::fault::Fault;
-use crate::status::NodeView;
+use crate::status::{Action, NodeView};
 
 /// Requests that start the time of the schedule.
 const FIRST_REQUESTS: [ApiKey; 7] = [
@@ -27,8 +27,22 @@ const FIRST_REQUESTS: [ApiKey; 7] = [
     ApiKey::StreamsGroupHeartbeat,
     ApiKey::ShareFetch,
 ];
-/// Pause between two checks for the first request.
-const FIRST_REQUEST_POLL: Duration = Duration::from_millis(10);
+/// Requests with which tests set up and tear down. If its connection is lost, librdkafka fails a change of topics, and may
+/// not repeat the first join of a consumer. So no node is killed for [`SETUP_CALM`] after one of these.
+const SETUP_REQUESTS: [ApiKey; 5] = [
+    ApiKey::CreateTopics,
+    ApiKey::CreatePartitions,
+    ApiKey::DeleteTopics,
+    ApiKey::FindCoordinator,
+    ApiKey::LeaveGroup,
+];
+const SETUP_CALM: Duration = Duration::from_millis(1500);
+/// Maximum time to wait for that calm.
+const SETUP_TIMEOUT: Duration = Duration::from_secs(4);
+/// Pause between two checks for a request.
+const REQUEST_POLL: Duration = Duration::from_millis(10);
+/// Maximum time to wait for retries after an outage. The application may have given up.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(4);
 /// Maximum number of events that wait to be read.
 const EVENTS: usize = 64;
 
@@ -39,6 +53,8 @@ pub enum ChaosEvent {
     Round(Vec<Step>),
     /// A step was left out, for this reason.
     Skipped(Step, String),
+    /// The command must be killed and started again.
+    Restart,
 }
 
 /// Faults that had an effect.
@@ -63,8 +79,17 @@ impl Chaos {
     pub async fn start(cluster: Cluster, schedule: Schedule) -> Self {
         let (sender, events) = mpsc::channel(EVENTS);
         let (stop, stopped) = oneshot::channel();
-        let mut player =
-            Player { cluster, events: sender, rules: BTreeMap::new(), hits: BTreeMap::new(), began: None };
+        let mut player = Player {
+            cluster,
+            events: sender,
+            rules: BTreeMap::new(),
+            hits: BTreeMap::new(),
+            awaited_outage_hits: 0,
+            probe: None,
+            setup_probe: None,
+            last_setup: None,
+            began: None,
+        };
         let opening = player.add_opening(&schedule.round(0)).await;
         let trigger = opening.trigger;
         let task = tokio::spawn(async move {
@@ -75,6 +100,8 @@ impl Chaos {
             player.notice_first_request(trigger).await;
             // This fails if the trigger is already removed.
             let _ = player.cluster.remove_rules(trigger.as_slice()).await;
+            player.remove_probe().await;
+            let _ = player.cluster.remove_rules(player.setup_probe.as_slice()).await;
             player.remove_rules(|_| true).await;
             ChaosSummary { elapsed: player.began.map(|began| began.elapsed()), hits: player.hits }
         });
@@ -102,6 +129,14 @@ struct Player {
     /// Kinds of the rules whose hits are not counted yet, by id.
     rules: BTreeMap<u64, ChaosKind>,
     hits: BTreeMap<ChaosKind, u64>,
+    /// Hits of the outages whose retries were awaited.
+    awaited_outage_hits: u64,
+    /// Id of a rule without an effect that counts these retries.
+    probe: Option<u64>,
+    /// Id of a rule without an effect that counts the [`SETUP_REQUESTS`].
+    setup_probe: Option<u64>,
+    /// Their number, and the time at which it was last seen to change.
+    last_setup: Option<(u64, Instant)>,
     began: Option<Instant>,
 }
 
@@ -117,6 +152,9 @@ impl Player {
     /// Adds the rules that begin at time 0. They get no duration, because their time has not started yet.
     async fn add_opening(&mut self, steps: &[Step]) -> Opening {
         let trigger = self.cluster.add_rule(times(1, &FIRST_REQUESTS, FaultAction::Delay { ms: 0 })).await;
+        let setup_probe =
+            FaultRule { times: None, ..times(1, &SETUP_REQUESTS, FaultAction::Delay { ms: 0 }) };
+        self.setup_probe = self.cluster.add_rule(setup_probe).await.ok().map(|probe| probe.id);
         let mut ends = Vec::new();
         for step in steps {
             let Some(rule) = opening_rule(step) else { continue };
@@ -138,12 +176,15 @@ impl Player {
     async fn play(&mut self, schedule: &Schedule, opening: Opening) {
         let Opening { trigger, mut ends } = opening;
         while !self.notice_first_request(trigger).await {
-            tokio::time::sleep(FIRST_REQUEST_POLL).await;
+            tokio::time::sleep(REQUEST_POLL).await;
         }
         let _ = self.cluster.remove_rules(trigger.as_slice()).await;
+        self.notice_setup().await;
         ends.sort();
         let (mut ends, mut time) = (ends.into_iter().peekable(), Duration::ZERO);
         for number in 0.. {
+            // A round may have no steps.
+            advance(&mut time, Schedule::start_of(number)).await;
             let steps = schedule.round(number);
             for (index, step) in steps.iter().enumerate().filter(|(_, step)| opening_rule(step).is_none()) {
                 while let Some((end, id)) = ends.next_if(|(end, _)| *end <= step.at) {
@@ -163,16 +204,78 @@ impl Player {
     }
 
     async fn perform(&mut self, step: &Step) -> Result<(), String> {
+        let began = Instant::now();
+        let kills = matches!(step.action, StepAction::Fault(Fault::Process { action: Action::Kill, .. }, _));
+        while self.notice_setup().await && kills {
+            if began.elapsed() > SETUP_TIMEOUT {
+                return Err("the command keeps changing topics, or starting and closing consumers".to_owned());
+            }
+            tokio::time::sleep(REQUEST_POLL).await;
+        }
         let hits = match &step.action {
             StepAction::Rule(rule) => return self.add_rule(step.kind, (**rule).clone()).await.map(drop),
             StepAction::Fault(fault, duration) => self.inject(fault, *duration).await.map(|()| 1)?,
+            StepAction::AwaitWrite => return self.await_write().await,
             StepAction::Rebalance => {
-                let groups = self.cluster.rebalance(None).await.map_err(|error| error.to_string())?;
+                let groups = self.cluster.force_on_groups(GroupAction::Rebalance).await;
                 groups.iter().filter(|group| group.members > 0).count() as u64
+            }
+            StepAction::Evict => {
+                let groups = self.cluster.force_on_groups(GroupAction::Evict).await;
+                groups.iter().filter(|group| group.evicts).count() as u64
+            }
+            // The receiver counts the hit, because the command may end first.
+            StepAction::Restart => {
+                self.send(ChaosEvent::Restart).await;
+                0
             }
         };
         *self.hits.entry(step.kind).or_default() += hits;
         Ok(())
+    }
+
+    /// Returns true if the command may have sent one of the [`SETUP_REQUESTS`] within [`SETUP_CALM`].
+    async fn notice_setup(&mut self) -> bool {
+        let rules = self.cluster.rules().await;
+        let hits = rules.iter().find(|rule| Some(rule.id) == self.setup_probe).map_or(0, |rule| rule.hits);
+        if hits > self.last_setup.map_or(0, |(seen, _)| seen) {
+            self.last_setup = Some((hits, Instant::now()));
+        }
+        self.last_setup.is_some_and(|(_, at)| at.elapsed() < SETUP_CALM)
+    }
+
+    /// Waits for the second write after an outage that has hit any. The first one loses its acknowledgement.
+    async fn await_write(&mut self) -> Result<(), String> {
+        let outages: Vec<u64> =
+            self.rules.iter().filter(|(_, kind)| **kind == ChaosKind::Outage).map(|(id, _)| *id).collect();
+        self.remove_rules(|rule| outages.contains(&rule.id)).await;
+        let hits = self.hits.get(&ChaosKind::Outage).copied().unwrap_or(0);
+        if std::mem::replace(&mut self.awaited_outage_hits, hits) == hits {
+            return Ok(());
+        }
+        let probe = FaultRule {
+            skip: 1,
+            duration_ms: Some(RETRY_TIMEOUT.as_millis() as u64),
+            ..times(1, &[ApiKey::Produce], FaultAction::Delay { ms: 0 })
+        };
+        let probe = self.cluster.add_rule(probe).await.map_err(|error| error.to_string())?.id;
+        self.probe = Some(probe);
+        while self
+            .cluster
+            .rules()
+            .await
+            .iter()
+            .any(|rule| rule.id == probe && rule.state == RuleState::Active)
+        {
+            tokio::time::sleep(REQUEST_POLL).await;
+        }
+        self.remove_probe().await;
+        Ok(())
+    }
+
+    async fn remove_probe(&mut self) {
+        // This fails only if the command has removed it.
+        let _ = self.cluster.remove_rules(self.probe.take().as_slice()).await;
     }
 
     /// Injects the fault of a node, unless a node has not recovered from an earlier one or from one of the command.

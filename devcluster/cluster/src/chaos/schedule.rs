@@ -8,13 +8,14 @@
 //!
 //! The first outage begins with the first record, so that even a short test meets it and the lost acknowledgement that
 //! waits behind it. The calm lets retries end before the next outage. Otherwise a record that was written could be
-//! reported as failed, and no application could send it again without a duplicate. Rebalances, delays and other errors
-//! are spread over the whole round.
+//! reported as failed, and no application could send it again without a duplicate. Rebalances, evictions, delays, other
+//! errors and restarts of the command are spread over the whole round.
 //!
-//! No fault drops data from a disk, because a topic may have a single replica.
+//! No fault drops data from a disk, because a topic may have a single replica. No node shuts down cleanly: as in Kafka,
+//! it gets no new replicas during the shutdown, so CreateTopics could fail with an error that clients do not retry.
 
 use std::fmt;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use kr_collections::OrderBy as _;
@@ -35,13 +36,16 @@ const ROUND_MS: u64 = 30_000;
 /// Start of the second episode.
 const SECOND_EPISODE_MS: RangeInclusive<u64> = 16_000..=18_000;
 /// Length of the first outage of a round. It outlasts a delivery timeout of five seconds.
-const LONG_OUTAGE_MS: RangeInclusive<u64> = 5_600..=6_500;
+const LONG_OUTAGE_MS: RangeInclusive<u64> = 5_600..=6_000;
 const SHORT_OUTAGE_MS: RangeInclusive<u64> = 1_200..=3_500;
 const CALM_MS: u64 = 2_000;
 /// Length of the fault of a node. It outlasts the broker session of the profile `fast`.
 const NODE_FAULT_MS: RangeInclusive<u64> = 1_200..=2_500;
 /// Pause between two faults of nodes, in which replicas catch up.
 const NODE_RECOVERY_MS: RangeInclusive<u64> = 1_500..=2_500;
+/// Time before the first restart of the command, which is early enough for a short test, and between two later ones.
+const FIRST_RESTART_MS: RangeInclusive<u64> = 1_000..=9_000;
+const RESTART_PAUSE_MS: RangeInclusive<u64> = 5_000..=12_000;
 
 kr_text::named_enum! {
     /// Kind of the faults in a schedule.
@@ -59,8 +63,12 @@ kr_text::named_enum! {
         Delay = "delay",
         /// All groups rebalance.
         Rebalance = "rebalance",
-        /// One node is killed, stopped, paused, cut off or slow.
+        /// One node is killed, paused, cut off or slow.
         Node = "node",
+        /// One member of each group loses its partitions to the others, and then joins again.
+        Evict = "evict",
+        /// The command is killed and started again.
+        Restart = "restart",
     }
 
     /// Returns the name of the kind, as in the option `--faults`.
@@ -68,6 +76,11 @@ kr_text::named_enum! {
 }
 
 impl ChaosKind {
+    /// Returns the kinds that the cluster injects. They are the values of `--faults`.
+    pub fn of_cluster() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().filter(|kind| *kind != Self::Restart)
+    }
+
     /// Returns true if a schedule has this kind unless the user selects others. An application may correctly give up
     /// after a rejected write, as Kafka Streams does.
     pub fn is_default(self) -> bool {
@@ -80,8 +93,10 @@ impl ChaosKind {
 pub struct Schedule {
     /// Seed of the random numbers.
     pub seed: u64,
-    /// Kinds of faults to keep. The times of a kind do not depend on the others.
+    /// Kinds of the cluster's faults to keep. The times of a kind do not depend on the others.
     pub kinds: Vec<ChaosKind>,
+    /// Number of restarts of the command. It is limited, so that a command that starts from the beginning can end.
+    pub restarts: u16,
     /// Ids of the brokers, at least one.
     pub brokers: Vec<i32>,
     /// Number of nodes, including those that are only controllers.
@@ -103,7 +118,11 @@ pub(super) enum StepAction {
     /// A rule with a duration.
     Rule(Box<FaultRule>),
     Fault(Fault, Duration),
+    /// The end of an outage. Later steps wait for the retries of the application, so that faults do not pile up on one write.
+    AwaitWrite,
     Rebalance,
+    Evict,
+    Restart,
 }
 
 /// Writes the time, the kind, and the arguments of `kr dev` that inject the same fault.
@@ -113,7 +132,10 @@ impl fmt::Display for Step {
         match &self.action {
             StepAction::Rule(rule) => write!(f, "fault add {rule}"),
             StepAction::Fault(fault, duration) => write!(f, "{fault} --for {}", show_duration(*duration)),
+            StepAction::AwaitWrite => f.write_str("(the time stands still until a failed write is retried)"),
             StepAction::Rebalance => f.write_str("rebalance --all"),
+            StepAction::Evict => f.write_str("rebalance --all --evict"),
+            StepAction::Restart => f.write_str("(the command is killed and started again)"),
         }
     }
 }
@@ -124,11 +146,14 @@ impl Schedule {
         rand::random::<u64>() % 1_000_000_000
     }
 
+    /// Returns the time at which a round begins.
+    pub(super) fn start_of(round: u64) -> Duration {
+        Duration::from_millis(round * ROUND_MS)
+    }
+
     /// Returns the steps of a round in their order. Rounds count from 0.
     pub fn round(&self, number: u64) -> Vec<Step> {
-        let mut rng = ChaCha8Rng::seed_from_u64(self.seed);
-        rng.set_stream(number);
-        let mut round = Round { schedule: self, rng, start_ms: number * ROUND_MS, steps: Vec::new() };
+        let mut round = Round::new(self, number, number * ROUND_MS);
         let second = round.time(SECOND_EPISODE_MS);
         let mut actions = round.node_faults();
         round.episode(0..=second, LONG_OUTAGE_MS, &mut actions);
@@ -136,13 +161,30 @@ impl Schedule {
         round.spread(ChaosKind::Error, errors());
         let delays = round.delays();
         round.spread(ChaosKind::Delay, delays);
-        // Short tests end within the first round, so they get more rebalances.
-        round.rebalances(if number == 0 { 2_000..=4_000 } else { 4_000..=10_000 });
+        // Short tests end within the first round, so they get more rebalances and evictions.
+        let pause = if number == 0 { 2_000..=4_000 } else { 4_000..=10_000 };
+        round.repeat(ChaosKind::Rebalance, &StepAction::Rebalance, pause);
+        let pause = if number == 0 { 1_000..=3_000 } else { 8_000..=15_000 };
+        round.repeat(ChaosKind::Evict, &StepAction::Evict, pause);
         let mut steps = round.steps;
         steps.retain(|step| self.kinds.contains(&step.kind));
+        steps.extend(
+            self.restart_steps().into_iter().filter(|step| step.at.as_millis() as u64 / ROUND_MS == number),
+        );
         // The earlier of two rules decides, so an outage must be added before the faults that wait behind it.
         steps.order_by_key(|step| (step.at, step.kind));
         steps
+    }
+
+    /// Returns the restarts of all rounds. They have random numbers of their own, which no round uses.
+    fn restart_steps(&self) -> Vec<Step> {
+        let mut all = Round::new(self, u64::MAX, 0);
+        let mut at = all.time(FIRST_RESTART_MS);
+        for _ in 0..self.restarts {
+            all.add(at, ChaosKind::Restart, StepAction::Restart);
+            at += all.time(RESTART_PAUSE_MS);
+        }
+        all.steps
     }
 }
 
@@ -159,15 +201,24 @@ struct Round<'a> {
     schedule: &'a Schedule,
     rng: ChaCha8Rng,
     start_ms: u64,
+    outages: Vec<Range<u64>>,
     steps: Vec<Step>,
 }
 
-impl Round<'_> {
+impl<'a> Round<'a> {
+    fn new(schedule: &'a Schedule, stream: u64, start_ms: u64) -> Self {
+        let mut rng = ChaCha8Rng::seed_from_u64(schedule.seed);
+        rng.set_stream(stream);
+        Self { schedule, rng, start_ms, outages: Vec::new(), steps: Vec::new() }
+    }
+
     fn episode(&mut self, span: RangeInclusive<u64>, outage: RangeInclusive<u64>, faults: &mut [NodeFault]) {
         let (start, calm) = (*span.start(), span.end() - CALM_MS);
         let outage = self.time(outage);
         let code = self.pick(&[ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
         self.add_rule(start, ChaosKind::Outage, rule(&[ApiKey::Produce], error(code)), outage);
+        self.add(start + outage, ChaosKind::Outage, StepAction::AwaitWrite);
+        self.outages.push(start..start + outage);
         let reject = times(1, &[ApiKey::Produce], error(ErrorCode::UNKNOWN_SERVER_ERROR));
         self.add_rule(start, ChaosKind::Reject, reject, calm - start);
         for api in [ApiKey::OffsetCommit, ApiKey::EndTxn] {
@@ -200,7 +251,7 @@ impl Round<'_> {
 
     /// Returns the kinds of faults that the nodes can have, in a random order.
     fn node_faults(&mut self) -> Vec<NodeFault> {
-        let mut faults = [Action::Kill, Action::Stop, Action::Pause].map(NodeFault::Process).to_vec();
+        let mut faults = [Action::Kill, Action::Kill, Action::Pause].map(NodeFault::Process).to_vec();
         if self.schedule.nodes > 1 {
             faults.extend([NodeFault::Partition, NodeFault::Slow]);
         }
@@ -227,19 +278,22 @@ impl Round<'_> {
         delays.into_iter().chain([times(2, &[ApiKey::Produce, ApiKey::Fetch], throttle)]).collect()
     }
 
-    /// Gives each rule an equal part of the round, in a random order, and starts it in the first half of that part.
+    /// Gives each rule an equal part of the round, in a random order, and starts it in the first half of that part. A
+    /// rule for writes does not start during an outage, but after it.
     fn spread(&mut self, kind: ChaosKind, rules: Vec<FaultRule>) {
         let part = ROUND_MS / rules.len() as u64 / TICK_MS * TICK_MS;
         for (start, rule) in (0..).map(|index| index * part).zip(self.shuffled(rules)) {
             let wait = self.time(0..=part / 2);
-            self.add_rule(start + wait, kind, rule, part - wait);
+            let hits_writes = rule.selector.apis.contains(&ApiKey::Produce.into());
+            let outage = self.outages.iter().find(|outage| hits_writes && outage.contains(&(start + wait)));
+            self.add_rule(outage.map_or(start + wait, |outage| outage.end), kind, rule, part - wait);
         }
     }
 
-    fn rebalances(&mut self, pause: RangeInclusive<u64>) {
+    fn repeat(&mut self, kind: ChaosKind, action: &StepAction, pause: RangeInclusive<u64>) {
         let mut at = self.time(pause.clone()) - pause.start() / 2;
         while at < ROUND_MS {
-            self.add(at, ChaosKind::Rebalance, StepAction::Rebalance);
+            self.add(at, kind, action.clone());
             at += self.time(pause.clone());
         }
     }
@@ -318,7 +372,8 @@ mod tests {
     fn schedule(seed: u64, nodes: i32) -> Schedule {
         Schedule {
             seed,
-            kinds: ChaosKind::ALL.to_vec(),
+            kinds: ChaosKind::of_cluster().collect(),
+            restarts: 0,
             brokers: (1..=nodes).collect(),
             nodes: nodes as usize,
         }
@@ -335,11 +390,15 @@ mod tests {
             let length = match &step.action {
                 StepAction::Rule(rule) => rule.duration_ms.expect("every rule ends"),
                 StepAction::Fault(_, duration) => duration.as_millis() as u64,
-                StepAction::Rebalance => 0,
+                _ => 0,
             };
             (step.at.as_millis() as u64, step.at.as_millis() as u64 + length)
         };
-        steps.iter().filter(|step| step.kind == kind).map(span).collect()
+        steps
+            .iter()
+            .filter(|step| step.kind == kind && step.action != StepAction::AwaitWrite)
+            .map(span)
+            .collect()
     }
 
     #[test]
@@ -349,6 +408,17 @@ mod tests {
         assert_ne!(all, schedule(8, 3).round(1));
         let nodes: Vec<Step> = all.into_iter().filter(|step| step.kind == ChaosKind::Node).collect();
         assert_eq!(nodes, Schedule { kinds: vec![ChaosKind::Node], ..schedule(7, 3) }.round(1));
+    }
+
+    #[test]
+    fn restarts_are_limited_and_change_no_other_step() {
+        let steps = |restarts| -> Vec<Step> {
+            (0..10).flat_map(|round| Schedule { restarts, ..schedule(7, 3) }.round(round)).collect()
+        };
+        let (restarts, others): (Vec<Step>, _) =
+            steps(9).into_iter().partition(|step| step.kind == ChaosKind::Restart);
+        assert_eq!((restarts.len(), others), (9, steps(0)));
+        assert_eq!(spans(&steps(2), ChaosKind::Restart), spans(&restarts[..2], ChaosKind::Restart));
     }
 
     #[test]
@@ -362,9 +432,22 @@ mod tests {
                 lost_acks.iter().filter(|(start, end)| *start == 0 && *end >= outage_end + 2_000).count(),
                 3
             );
-            for kind in ChaosKind::ALL {
+            for kind in ChaosKind::of_cluster() {
                 assert!(spans(&steps, kind)[0].0 < 8_000, "{kind:?} comes late");
             }
+        }
+    }
+
+    #[test]
+    fn first_write_meets_no_other_fault_before_its_retries_are_awaited() {
+        for steps in samples(3) {
+            let early = steps.iter().take_while(|step| step.action != StepAction::AwaitWrite);
+            let hits_writes = |step: &&Step| match &step.action {
+                StepAction::Rule(rule) => rule.selector.apis.contains(&ApiKey::Produce.into()),
+                action => matches!(action, StepAction::Fault(..)),
+            };
+            let kinds: Vec<ChaosKind> = early.filter(hits_writes).map(|step| step.kind).collect();
+            assert_eq!(kinds, [ChaosKind::Outage, ChaosKind::Reject, ChaosKind::LostAck]);
         }
     }
 
@@ -379,10 +462,7 @@ mod tests {
             for step in &steps {
                 let StepAction::Fault(fault, _) = &step.action else { continue };
                 let needs_peers = ["partition", "slow"].contains(&fault.verb());
-                assert!(
-                    ["kill", "stop", "pause"].contains(&fault.verb()) || needs_peers && nodes > 1,
-                    "{step}"
-                );
+                assert!(["kill", "pause"].contains(&fault.verb()) || needs_peers && nodes > 1, "{step}");
             }
         }
     }

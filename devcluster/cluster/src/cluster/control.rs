@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
-use kr_node::{FaultRule, RuleError, RuleStatus};
+use kr_node::{FaultRule, GroupAction, RuleError, RuleStatus};
 use kr_traffic::ClientList;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -65,6 +65,11 @@ pub enum Request {
         fault: Fault,
         /// Time after which the cluster ends it.
         duration_ms: Option<u64>,
+    },
+    /// Evict a member.
+    Evict {
+        /// Id of the group; null for all groups.
+        group: Option<String>,
     },
     /// Force a rebalance.
     Rebalance {
@@ -132,7 +137,7 @@ pub enum Reply {
     Status(Box<ClusterStatus>),
     /// Reply to `Act`, `Inject` and `Heal`.
     Reports(Vec<NodeReport>),
-    /// Reply to `Rebalance`.
+    /// Reply to `Rebalance` and `Evict`.
     Rebalanced(Vec<RebalancedGroup>),
     /// Reply to `Partition`.
     Partition,
@@ -402,10 +407,8 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             let reports = cluster.inject(&fault, duration_ms.map(Duration::from_millis)).await;
             reports.map_or_else(|error| fault_failure(&error), Reply::Reports)
         }
-        Request::Rebalance { group } => cluster
-            .rebalance(group.as_deref())
-            .await
-            .map_or_else(|error| fault_failure(&error), Reply::Rebalanced),
+        Request::Rebalance { group } => rebalance(cluster, group, GroupAction::Rebalance).await,
+        Request::Evict { group } => rebalance(cluster, group, GroupAction::Evict).await,
         Request::Heal => Reply::Reports(cluster.heal().await),
         Request::Resolve { targets } => match cluster.resolve(&targets).await {
             Ok(nodes) => Reply::Resolved(nodes.into_iter().collect()),
@@ -443,6 +446,14 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             Reply::Down
         }
     }
+}
+
+async fn rebalance(cluster: &Cluster, group: Option<String>, action: GroupAction) -> Reply {
+    let forced = match group {
+        Some(group) => cluster.force_on_group(&group, action).await,
+        None => Ok(cluster.force_on_groups(action).await),
+    };
+    forced.map_or_else(|error| fault_failure(&error), Reply::Rebalanced)
 }
 
 fn fault_failure(error: &FaultError) -> Reply {

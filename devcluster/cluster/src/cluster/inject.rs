@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kr_node::RuleState;
+use kr_node::{GroupAction, RuleState};
 use kr_text::count::counted;
 
 use crate::cluster::Cluster;
@@ -72,10 +72,12 @@ impl Cluster {
     }
 
     /// Ends all faults: removes the fault rules, restores links and disks, resumes frozen nodes and starts stopped ones.
-    /// Returns one report per node.
+    /// Evicted members may join their groups again. Returns one report per node.
     pub async fn heal(&self) -> Vec<NodeReport> {
         self.remove_all_rules().await;
-        self.ask(|reply| Command::Fault(FaultCommand::Heal(reply))).await.unwrap_or_default()
+        let reports = self.ask(|reply| Command::Fault(FaultCommand::Heal(reply))).await.unwrap_or_default();
+        self.force_on_groups(GroupAction::EndEviction).await;
+        reports
     }
 
     /// Returns the faults that have not ended, then the fault rules that can still fire.

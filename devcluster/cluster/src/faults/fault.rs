@@ -110,6 +110,9 @@ pub struct RebalancedGroup {
     pub members: usize,
     /// Id of the broker that coordinates the group.
     pub coordinator: i32,
+    /// True if one member is evicted.
+    #[serde(default)]
+    pub evicts: bool,
 }
 
 impl Fault {

@@ -7,6 +7,7 @@ use kr_wire::group_records::{GroupRecord, KeyValue};
 use kr_wire::messages::list_groups_response::ListedGroup;
 
 use crate::group::classic::{self, ClassicGroup};
+use crate::group::consumer::embedded_protocol::read_assignment;
 use crate::group::consumer::{Consumer, ConsumerGroup};
 use crate::group::modern::{ModernGroup, ModernProtocol};
 use crate::group::share::{Share, ShareGroup};
@@ -50,6 +51,44 @@ impl Group {
             Self::Consumer(group) => group.is_empty(),
             Self::Streams(group) => group.is_empty(),
             Self::Share(group) => group.is_empty(),
+        }
+    }
+
+    /// Returns the ids of the members.
+    pub(crate) fn member_ids(&self) -> Vec<Arc<str>> {
+        match self {
+            Self::Classic(group) => group.members().map(|member| member.id.clone()).collect(),
+            Self::Consumer(group) => group.members.keys().cloned().collect(),
+            Self::Streams(group) => group.members.keys().cloned().collect(),
+            Self::Share(group) => group.members.keys().cloned().collect(),
+        }
+    }
+
+    /// Returns the ids of the members that work on partitions or tasks. An assignment that cannot be read counts as some.
+    pub(crate) fn owners(&self) -> Vec<Arc<str>> {
+        match self {
+            Self::Classic(group) => {
+                let has_none = |member: &classic::Member| {
+                    let assignment = read_assignment(&member.assignment);
+                    assignment.is_ok_and(|read| read.partitions.iter().all(|(_, indexes)| indexes.is_empty()))
+                };
+                let owners = group.members().filter(|member| member.waiting == classic::Waiting::Nothing);
+                let owners = owners.filter(|member| !group.members_are_consumers() || !has_none(member));
+                owners.map(|member| member.id.clone()).collect()
+            }
+            Self::Consumer(group) => group.owners(),
+            Self::Streams(group) => group.owners(),
+            Self::Share(_) => Vec::new(),
+        }
+    }
+
+    /// Returns true if the group has members, and no rebalance is in progress.
+    pub(crate) fn is_stable(&self) -> bool {
+        match self {
+            Self::Classic(group) => group.is_stable(),
+            Self::Consumer(group) => group.is_stable(),
+            Self::Streams(group) => group.is_stable(),
+            Self::Share(group) => group.is_stable(),
         }
     }
 

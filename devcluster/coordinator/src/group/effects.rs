@@ -127,6 +127,11 @@ impl Effects {
         format!("{prefix}-{}", self.uuid()).into()
     }
 
+    /// Returns a random item, or `None` if there are none.
+    pub(crate) fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
+        items.get((self.rng.next_u32() as usize).checked_rem(items.len())?)
+    }
+
     /// Generates a random UUID.
     pub(crate) fn uuid(&mut self) -> Uuid {
         let mut bytes = [0u8; 16];

@@ -45,6 +45,8 @@ pub(crate) enum Timer {
     FirstAssignment(Arc<str>),
     /// Start of a rebalance that a test has forced.
     ForcedRebalance(Arc<str>),
+    /// Next check of an eviction that a test has forced.
+    Eviction(Arc<str>),
     /// Timeout of a request that waits for its locked group.
     Deferred {
         /// Group id.
@@ -65,6 +67,7 @@ impl Timer {
             | Self::Sync(group)
             | Self::FirstAssignment(group)
             | Self::ForcedRebalance(group)
+            | Self::Eviction(group)
             | Self::Revocation { group, .. }
             | Self::Rejoin { group, .. }
             | Self::MemberSync { group, .. } => Some(group),

@@ -51,7 +51,8 @@ impl Node {
         let (listener, client) = (state.listener, state.remote.ip());
         let needs_gate = !matches!(state.stage, Stage::LoggedIn)
             || self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some();
-        if let Some(broker) = self.broker.as_mut().filter(|b| listener == Listener::Broker && !b.is_serving())
+        if let Some(broker) =
+            self.broker.as_mut().filter(|b| listener == Listener::Broker && !b.answers_clients())
         {
             return broker.keep_early(conn, frame);
         }

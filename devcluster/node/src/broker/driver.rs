@@ -92,6 +92,10 @@ impl BrokerDriver<'_> {
     /// Completes work that the changes of this turn made possible. Returns `true` if there was any.
     pub(crate) fn run(&mut self) -> bool {
         let mut moved = self.start_serving();
+        if self.broker.is_serving && !self.broker.answers_clients {
+            let own = self.quorum.image().broker(self.env.config.node_id);
+            self.broker.answers_clients = own.is_some_and(|own| !own.fenced);
+        }
         moved |= self.run_replicas();
         moved |= self.group_driver().load_coordinators();
         moved |= self.txn_driver().load_coordinators();

@@ -43,9 +43,11 @@ pub(crate) struct Broker {
     is_serving: bool,
     /// Replicas that are being assigned, just before `is_serving` becomes true.
     joining: Option<Joining>,
-    /// Client requests received before `is_serving` is true, in order. An earlier response would reflect the previous
-    /// run. The driver limits the number of unanswered requests per connection. (Kafka processes requests after the
-    /// initial metadata catch-up.)
+    /// True once the applied metadata has shown this run as unfenced. An earlier response would reflect the previous run,
+    /// or leave this broker out of the list of brokers, which makes librdkafka fail the requests that it has sent to it.
+    answers_clients: bool,
+    /// Client requests received before `answers_clients` is true, in order. The driver limits the number of unanswered
+    /// requests per connection. (Kafka also starts to process requests after it is unfenced.)
     early: VecDeque<(ConnId, Bytes)>,
 }
 
@@ -64,12 +66,13 @@ impl Broker {
             auto_create: AutoCreate::default(),
             is_serving: false,
             joining: None,
+            answers_clients: false,
             early: VecDeque::new(),
         }
     }
 
-    pub(crate) fn is_serving(&self) -> bool {
-        self.is_serving
+    pub(crate) fn answers_clients(&self) -> bool {
+        self.answers_clients
     }
 
     /// Returns true if the start continues in the next turn.
@@ -77,14 +80,14 @@ impl Broker {
         self.joining.as_ref().is_some_and(Joining::has_more)
     }
 
-    /// Keeps a client's request until the broker is serving.
+    /// Keeps a client's request until the broker answers clients.
     pub(crate) fn keep_early(&mut self, conn: ConnId, frame: Bytes) {
         self.early.push_back((conn, frame));
     }
 
-    /// Returns the next request that was kept, if the broker is serving now.
+    /// Returns the next request that was kept, if the broker answers clients now.
     pub(crate) fn next_early(&mut self) -> Option<(ConnId, Bytes)> {
-        if self.is_serving { self.early.pop_front() } else { None }
+        if self.answers_clients { self.early.pop_front() } else { None }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {

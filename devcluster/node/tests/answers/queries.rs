@@ -260,6 +260,14 @@ fn broker_does_not_answer_clients_until_it_has_the_cluster_metadata() {
 }
 
 #[test]
+fn first_answer_of_a_restarted_broker_lists_it() {
+    let mut solo = Solo::start(&[]);
+    created(&mut solo, "orders");
+    solo.restart();
+    assert_eq!(metadata(&mut solo, "orders", false).brokers.len(), 1);
+}
+
+#[test]
 fn leader_endpoint_uses_the_host_that_the_fetcher_dialled() {
     let mut solo = Solo::start(&[]);
     created(&mut solo, "orders");

@@ -132,11 +132,6 @@ impl ClassicGroup {
         self.phase == Phase::Empty
     }
 
-    /// Returns the number of members.
-    pub(crate) fn member_count(&self) -> usize {
-        self.members.len()
-    }
-
     /// Returns true if no generation has been completed yet.
     pub(crate) fn is_in_first_join(&self) -> bool {
         self.generation == 0

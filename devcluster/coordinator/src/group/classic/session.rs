@@ -61,6 +61,14 @@ impl ClassicGroup {
         self.after_departure(fx, now);
     }
 
+    /// Removes all members, and the member ids that have not joined yet.
+    pub(crate) fn expire_sessions(&mut self, fx: &mut Effects, now: Now) {
+        for id in self.members.keys().chain(&self.pending).cloned().collect::<Vec<_>>() {
+            self.drop_member(&id, fx);
+        }
+        self.after_departure(fx, now);
+    }
+
     /// Removes a member and rejects its pending request.
     pub(super) fn drop_member(&mut self, member_id: &str, fx: &mut Effects) {
         if let Some(mut member) = self.remove(member_id) {

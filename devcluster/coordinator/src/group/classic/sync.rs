@@ -48,7 +48,8 @@ impl ClassicGroup {
         }
     }
 
-    fn is_stable(&self) -> bool {
+    /// Returns true if the assignment of the current generation is stored.
+    pub(crate) fn is_stable(&self) -> bool {
         matches!(self.phase, Phase::Stable { .. })
     }
 

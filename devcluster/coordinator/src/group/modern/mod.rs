@@ -163,6 +163,12 @@ impl<P: ModernProtocol> ModernGroup<P> {
         self.members.values()
     }
 
+    /// Returns the ids of the members that have an assignment.
+    pub(crate) fn owners(&self) -> Vec<Arc<str>> {
+        let owners = self.members().filter(|member| member.assigned != P::Assigned::default());
+        owners.map(|member| member.id.clone()).collect()
+    }
+
     pub(crate) fn member(&self, id: &str) -> Result<&Arc<ModernMember<P>>, Refusal> {
         self.members.get(id).ok_or_else(|| Refusal::unknown_member(id))
     }

@@ -5,6 +5,7 @@
 //! then reaches its target as usual.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_wire::time::Now;
 
@@ -18,6 +19,19 @@ use crate::group::streams::Streams;
 use crate::group::timer::Timer;
 use crate::shard::Lifecycle;
 
+/// Cause of a forced rebalance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GroupAction {
+    /// All members give up their assignments, and usually get the same ones again.
+    Rebalance,
+    /// One member loses its partitions to the others, and joins again after a moment.
+    Evict,
+    /// An evicted member may join at once.
+    EndEviction,
+    /// All members are removed, as after their session timeouts.
+    ExpireSessions,
+}
+
 /// Group on which a rebalance was forced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForcedRebalance {
@@ -27,12 +41,19 @@ pub struct ForcedRebalance {
     pub protocol: String,
     /// Number of members. A group without members does not change.
     pub members: usize,
+    /// True if an eviction has started.
+    pub evicts: bool,
 }
 
 impl GroupShard {
     /// Starts a rebalance of one group, or of all groups. Returns the groups that exist, or `None` if the shard is not
     /// active.
-    pub fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
+    pub fn force_rebalance(
+        &mut self,
+        only: Option<&str>,
+        action: GroupAction,
+        now: Now,
+    ) -> Option<Vec<ForcedRebalance>> {
         if self.lifecycle != Lifecycle::Active {
             return None;
         }
@@ -40,19 +61,30 @@ impl GroupShard {
         let forced = selected.map(|(id, group)| ForcedRebalance {
             group: id.to_string(),
             protocol: group.list(id).group_type.to_string(),
-            members: match group {
-                Group::Classic(group) => group.member_count(),
-                Group::Consumer(group) => group.members.len(),
-                Group::Share(group) => group.members.len(),
-                Group::Streams(group) => group.members.len(),
-            },
+            members: group.member_ids().len(),
+            evicts: false,
         });
-        let forced: Vec<ForcedRebalance> = forced.collect();
-        for group in &forced {
-            // As a timer, it waits for a pending change of the group.
-            self.timer_fired(Timer::ForcedRebalance(group.group.as_str().into()), now);
+        let mut forced: Vec<ForcedRebalance> = forced.collect();
+        for group in &mut forced {
+            let id: Arc<str> = group.group.as_str().into();
+            match action {
+                // As a timer, it waits for a pending change of the group.
+                GroupAction::Rebalance => self.timer_fired(Timer::ForcedRebalance(id), now),
+                GroupAction::Evict => group.evicts = self.start_eviction(&id, now),
+                GroupAction::EndEviction => self.end_eviction(&id, now),
+                GroupAction::ExpireSessions => self.expire_sessions(&id, now),
+            }
         }
         Some(forced)
+    }
+
+    fn expire_sessions(&mut self, id: &Arc<str>, now: Now) {
+        self.end_eviction(id, now);
+        self.with_classic(id, |group, fx| group.expire_sessions(fx, now));
+        // The other groups remove one member at a time, each after the removal of the previous one is replicated.
+        for member in self.groups.get(id).map(Group::member_ids).unwrap_or_default() {
+            self.fx.start_session(id, &member, Duration::ZERO, now.mono);
+        }
     }
 
     /// Starts a rebalance of a group that has no pending change.

@@ -91,6 +91,7 @@ impl GroupShard {
             }
         }
         self.refuse_all_deferred(ErrorCode::NOT_COORDINATOR);
+        self.abandon_evictions(ErrorCode::NOT_COORDINATOR);
         for waiting in self.fx.appends.abandon() {
             if let Some((token, response)) = answer(waiting, error) {
                 self.fx.reply(token, response);

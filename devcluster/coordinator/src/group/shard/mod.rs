@@ -5,6 +5,7 @@
 mod changes;
 mod classic;
 mod consumer;
+mod eviction;
 pub(crate) mod forced_rebalance;
 mod inspect;
 mod load;
@@ -32,6 +33,7 @@ use crate::group::effects::{Effects, Output};
 use crate::group::offsets::Offsets;
 use crate::group::request::{Caller, GroupRequest, GroupResponse};
 use crate::group::shard::changes::Changes;
+use crate::group::shard::eviction::Eviction;
 use crate::group::share::ShareCalls;
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Lifecycle, Token};
@@ -64,6 +66,7 @@ pub struct GroupShard {
     pub(crate) cluster: Arc<ClusterMetadata>,
     pub(crate) offsets: Offsets,
     pub(crate) share_calls: ShareCalls,
+    evictions: BTreeMap<Arc<str>, Eviction>,
     pub(crate) fx: Effects,
 }
 
@@ -78,6 +81,7 @@ impl GroupShard {
             cluster: Arc::default(),
             offsets: Offsets::default(),
             share_calls: ShareCalls::default(),
+            evictions: BTreeMap::new(),
             fx: Effects::new(config, seed),
         }
     }
@@ -90,6 +94,7 @@ impl GroupShard {
             return self.fx.reply(token, request.refuse(error, api_version));
         }
         let Some((request, caller)) = self.defer_request(request, caller, token, now) else { return };
+        let Some((request, caller)) = self.apply_eviction(request, caller, token, now) else { return };
         let response = match request {
             GroupRequest::Join(request) => return self.join(&request, caller, waiter, now),
             GroupRequest::Sync(request) => return self.sync(&request, waiter, now),
@@ -205,6 +210,7 @@ impl GroupShard {
             }
             Timer::FirstAssignment(group) => self.assign_first_tasks(&group, now),
             Timer::ForcedRebalance(group) => self.start_forced_rebalance(&group, now),
+            Timer::Eviction(group) => self.check_eviction(&group, now),
             Timer::Deferred { group, token } => self.refuse_deferred(&group, token),
             Timer::Expiry => {
                 self.expire(now);

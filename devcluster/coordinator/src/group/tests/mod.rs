@@ -2,6 +2,7 @@
 
 mod consumer;
 mod encoding;
+mod evictions;
 mod joining;
 mod offsets;
 mod replaying;
@@ -31,8 +32,8 @@ use kr_wire::messages::{
 use kr_wire::time::{Mono, Now};
 
 use crate::{
-    AppendId, Caller, GroupConfig, GroupRequest, GroupResponse, GroupShard, Output, Replayed, ShareCallId,
-    ShareStateRequest, Token,
+    AppendId, Caller, GroupAction, GroupConfig, GroupRequest, GroupResponse, GroupShard, Output, Replayed,
+    ShareCallId, ShareStateRequest, Token,
 };
 
 const SESSION_MS: i32 = 10_000;
@@ -117,10 +118,20 @@ impl Rig {
 
     /// Forces a rebalance of a group, and returns its protocol and its number of members.
     fn force_rebalance(&mut self, group: &str) -> Option<(String, usize)> {
-        let forced = self.shard.force_rebalance(Some(group), self.now).expect("the shard is active");
+        let forced = self
+            .shard
+            .force_rebalance(Some(group), GroupAction::Rebalance, self.now)
+            .expect("the shard is active");
         self.drain();
         self.replicate();
         forced.into_iter().next().map(|forced| (forced.protocol, forced.members))
+    }
+
+    /// Forces an action on the group `g`. Returns true if an eviction has started.
+    fn force(&mut self, action: GroupAction) -> bool {
+        let forced = self.shard.force_rebalance(Some("g"), action, self.now).expect("the shard is active");
+        self.drain();
+        forced[0].evicts
     }
 
     /// Replicates all pending appends.

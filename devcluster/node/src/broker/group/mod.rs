@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use kr_collections::CollectMap as _;
 use kr_coordinator::{
-    AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupRequest, GroupShard, Output, Replayed,
-    ShareStateResult,
+    AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupAction, GroupRequest, GroupShard, Output,
+    Replayed, ShareStateResult,
 };
 use kr_kafka::topic_name;
 use kr_metadata::Delta;
@@ -147,11 +147,15 @@ impl GroupDriver<'_> {
 
     /// Starts a rebalance of one group, or of all groups of this broker. Returns the groups that exist, or `None` if
     /// this broker is not the active coordinator of the one group.
-    pub(crate) fn force_rebalance(&mut self, only: Option<&str>) -> Option<Vec<ForcedRebalance>> {
+    pub(crate) fn force_rebalance(
+        &mut self,
+        only: Option<&str>,
+        action: GroupAction,
+    ) -> Option<Vec<ForcedRebalance>> {
         let now = self.env.now;
         let force = |driver: &mut Self, partition| {
             let mut forced = None;
-            driver.change_shard(partition, |shard| forced = shard.force_rebalance(only, now));
+            driver.change_shard(partition, |shard| forced = shard.force_rebalance(only, action, now));
             forced
         };
         match only.map(|group| self.view().offsets_partition(group)) {

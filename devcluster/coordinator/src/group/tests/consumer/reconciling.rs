@@ -3,6 +3,7 @@
 use kr_wire::error_code::ErrorCode;
 
 use super::{Heartbeat, owned};
+use crate::GroupAction;
 use crate::group::tests::Rig;
 
 /// Creates a group with two members. The first one owns all partitions and must revoke half of them.
@@ -124,6 +125,43 @@ fn forced_rebalance_revokes_all_partitions_and_assigns_them_again() {
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&[])), (3, Some(owned(&all))));
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3).owning(&all)), (3, None));
     assert_eq!(rig.consumer_state(), ("Stable".to_owned(), 3, 3));
+}
+
+#[test]
+fn eviction_moves_the_partitions_after_their_owner_has_noticed_the_loss() {
+    let mut rig = Rig::with_topics();
+    let all = ["t-0", "t-1", "t-2", "t-3"];
+    rig.call_heartbeat(Heartbeat::join("a"));
+    rig.advance(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join("b")).0, 3);
+    rig.heartbeat_ok(Heartbeat::quiet("a", 2));
+    rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&all[..2]));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("b", 3)).1, Some(owned(&all[2..])));
+
+    assert!(rig.force(GroupAction::Evict));
+    rig.advance(1100);
+    let (fenced, other) = match ["a", "b"].map(|member| rig.heartbeat_error(Heartbeat::quiet(member, 3))) {
+        [ErrorCode::FENCED_MEMBER_EPOCH, ErrorCode::NONE] => ("a", "b"),
+        [ErrorCode::NONE, ErrorCode::FENCED_MEMBER_EPOCH] => ("b", "a"),
+        other => panic!("not exactly one member is fenced: {other:?}"),
+    };
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet(other, 3)), (3, None));
+    let returns = rig.send_heartbeat(Heartbeat::join(fenced));
+    rig.replicate();
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet(other, 3)), (4, Some(owned(&all))));
+    assert!(rig.is_parked(returns));
+    rig.advance(1100);
+    assert_eq!(ErrorCode(rig.heartbeat_response(returns).error_code), ErrorCode::NOT_COORDINATOR);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join(fenced)).0, 5);
+}
+
+#[test]
+fn expired_sessions_empty_the_group() {
+    let mut rig = second_member_joined();
+    rig.force(GroupAction::ExpireSessions);
+    rig.advance(0);
+    rig.replicate();
+    assert_eq!(rig.consumer_state().0, "Empty");
 }
 
 #[test]

@@ -1,0 +1,231 @@
+//! Evictions that a test forces on a group: one member loses its partitions to the others, and then joins again. Kafka
+//! has no such operation.
+//!
+//! ```text
+//!            a member owns partitions       the member joins again            the others own its partitions
+//!   Waiting ---------------------> Fenced --------------------------> Absent -------------------------------> end
+//! ```
+//!
+//! For the application, this is a session timeout without the wait. It is gentler in one respect: the partitions move
+//! only after the member has noticed the loss, unless that takes too long.
+//!
+//! Evictions are not recorded. The member therefore gets errors that let it keep its id, and is removed only when it
+//! joins again. If it took a new id, the next coordinator would wait a whole session timeout for the old one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::time::{Mono, Now};
+
+use crate::group::any_group::Group;
+use crate::group::modern::JOIN;
+use crate::group::request::{Caller, GroupRequest};
+use crate::group::shard::GroupShard;
+use crate::group::timer::Timer;
+use crate::shard::Token;
+
+/// Interval between two checks of the group.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// Time for which a member must own partitions before it is fenced, so that it has worked on them.
+const OWNER_FOR: Duration = Duration::from_secs(1);
+/// Time for which the other members keep the partitions before the evicted one may join.
+const STABLE_WITHOUT_MEMBER: Duration = Duration::from_secs(1);
+/// Maximum duration of a stage. It outlasts the default heartbeat intervals, but no default request timeout.
+const STAGE_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Eviction in progress.
+#[derive(Debug)]
+pub(crate) struct Eviction {
+    stage: Stage,
+    deadline: Mono,
+    /// Time since which all checks have found the condition of the next stage to be true.
+    ready_since: Option<Mono>,
+    /// True if another eviction follows.
+    repeats: bool,
+}
+
+#[derive(Debug)]
+enum Stage {
+    /// No member is chosen yet. Those that stayed during the previous eviction are spared if possible, because they
+    /// then get the same partitions a second time.
+    Waiting { spared: Vec<Arc<str>> },
+    /// The heartbeats and commits of the member are rejected.
+    Fenced { member: Arc<str>, has_noticed: bool },
+    /// The member is removed. Its join, and those of new members, wait. There is at most one for each connection.
+    Absent { member: Arc<str>, joins: Vec<(GroupRequest, Caller, Token)> },
+}
+
+/// Meaning of a request for an eviction.
+enum Activity<'a> {
+    /// A classic member joins again with its id.
+    Rejoin(&'a str),
+    /// A client joins without partitions or an id from an earlier generation.
+    Join,
+    /// A member acts as the owner of its partitions. It gets this error if it is fenced.
+    Own(&'a str, ErrorCode),
+    Other,
+}
+
+impl GroupShard {
+    /// Starts an eviction, now or after the current one. Returns false if one is waiting to start already, or if no member
+    /// could take the partitions.
+    pub(super) fn start_eviction(&mut self, id: &Arc<str>, now: Now) -> bool {
+        if let Some(eviction) = self.evictions.get_mut(id) {
+            return !matches!(eviction.stage, Stage::Waiting { .. })
+                && !std::mem::replace(&mut eviction.repeats, true);
+        }
+        let can_move = |group: &Group| !matches!(group, Group::Share(_)) && group.member_ids().len() > 1;
+        let starts = self.groups.get(id).is_some_and(can_move);
+        if starts {
+            self.enter_stage(id, Stage::Waiting { spared: Vec::new() }, now);
+        }
+        starts
+    }
+
+    /// Moves the eviction of a group without a pending change to its next stage, if the time has come.
+    pub(super) fn check_eviction(&mut self, id: &Arc<str>, now: Now) {
+        let (Some(eviction), Some(group)) = (self.evictions.get_mut(id), self.groups.get(id)) else {
+            return self.end_eviction(id, now);
+        };
+        self.fx.timers.set(Timer::Eviction(id.clone()), now.mono + CHECK_INTERVAL);
+        let is_over = eviction.deadline <= now.mono || group.is_empty();
+        let mut has_held = |is_ready: bool, time: Duration| {
+            eviction.ready_since = is_ready.then(|| eviction.ready_since.unwrap_or(now.mono));
+            is_over || eviction.ready_since.is_some_and(|since| since + time <= now.mono)
+        };
+        match &eviction.stage {
+            Stage::Waiting { spared } => {
+                let mut owners = if group.member_ids().len() > 1 { group.owners() } else { Vec::new() };
+                owners.retain(|owner| is_over || !spared.contains(owner));
+                if has_held(!owners.is_empty(), OWNER_FOR) {
+                    self.fence_one(id, &owners, now);
+                }
+            }
+            Stage::Fenced { member, .. } if is_over => {
+                let member = member.clone();
+                self.remove_fenced(id, member, now);
+            }
+            Stage::Absent { .. } if has_held(group.is_stable(), STABLE_WITHOUT_MEMBER) => {
+                let (repeats, spared) = (eviction.repeats, group.member_ids());
+                self.end_eviction(id, now);
+                if repeats {
+                    self.enter_stage(id, Stage::Waiting { spared }, now);
+                }
+            }
+            Stage::Fenced { .. } | Stage::Absent { .. } => {}
+        }
+    }
+
+    /// Applies the eviction of a group to a request. Returns the request if it must be handled as usual.
+    pub(super) fn apply_eviction(
+        &mut self,
+        request: GroupRequest,
+        caller: Caller,
+        token: Token,
+        now: Now,
+    ) -> Option<(GroupRequest, Caller)> {
+        let id = request.group_id().unwrap_or_default();
+        let is_classic = || matches!(self.groups.get(id), Some(Group::Classic(_)));
+        let Some(eviction) = self.evictions.get_mut(id) else { return Some((request, caller)) };
+        let activity = activity(&request, is_classic());
+        let is_join_of = |member: &str| match activity {
+            Activity::Rejoin(sender) => sender == member,
+            Activity::Join => true,
+            Activity::Own(..) | Activity::Other => false,
+        };
+        match (&mut eviction.stage, &activity) {
+            (Stage::Fenced { member, has_noticed }, Activity::Own(sender, error)) if **member == **sender => {
+                *has_noticed = true;
+                self.fx.reply(token, request.refuse(*error, caller.api_version));
+            }
+            // It may still be using its partitions.
+            (Stage::Fenced { member, has_noticed: false }, Activity::Rejoin(sender))
+                if **member == **sender =>
+            {
+                self.enter_stage(&id.into(), Stage::Waiting { spared: Vec::new() }, now);
+                return Some((request, caller));
+            }
+            (Stage::Fenced { member, has_noticed: true }, _) if is_join_of(member) => {
+                let member = member.clone();
+                self.remove_fenced(&id.into(), member, now);
+                return self.apply_eviction(request, caller, token, now);
+            }
+            (Stage::Absent { member, joins }, _) if is_join_of(member) => {
+                joins.push((request, caller, token))
+            }
+            _ => return Some((request, caller)),
+        }
+        None
+    }
+
+    /// Ends the eviction of a group, if it has one, and lets the clients that wait try again.
+    pub(super) fn end_eviction(&mut self, id: &Arc<str>, now: Now) {
+        self.fx.timers.cancel(&Timer::Eviction(id.clone()));
+        let Some(Eviction { stage: Stage::Absent { joins, .. }, .. }) = self.evictions.remove(id) else {
+            return;
+        };
+        for (request, caller, token) in joins {
+            match activity(&request, true) {
+                Activity::Rejoin(_) => self.handle(request, caller, token, now),
+                // The client may have ended in the meantime, so its request must not add a member.
+                _ => self.fx.reply(token, request.refuse(ErrorCode::NOT_COORDINATOR, caller.api_version)),
+            }
+        }
+    }
+
+    /// Ends all evictions, and rejects the requests that wait.
+    pub(super) fn abandon_evictions(&mut self, error: ErrorCode) {
+        for eviction in std::mem::take(&mut self.evictions).into_values() {
+            let Stage::Absent { joins, .. } = eviction.stage else { continue };
+            for (request, caller, token) in joins {
+                self.fx.reply(token, request.refuse(error, caller.api_version));
+            }
+        }
+    }
+
+    fn fence_one(&mut self, id: &Arc<str>, owners: &[Arc<str>], now: Now) {
+        let Some(member) = self.fx.pick(owners) else { return self.end_eviction(id, now) };
+        self.enter_stage(id, Stage::Fenced { member: member.clone(), has_noticed: false }, now);
+        // The others join in the meantime, which saves a heartbeat interval.
+        self.with_classic(id, |group, fx| group.force_rebalance(fx, now));
+    }
+
+    fn remove_fenced(&mut self, id: &Arc<str>, member: Arc<str>, now: Now) {
+        self.enter_stage(id, Stage::Absent { member: member.clone(), joins: Vec::new() }, now);
+        self.fire(Timer::Session { group: id.clone(), member }, now);
+    }
+
+    fn enter_stage(&mut self, id: &Arc<str>, stage: Stage, now: Now) {
+        let repeats = self.evictions.get(id).is_some_and(|eviction| eviction.repeats);
+        let eviction = Eviction { stage, deadline: now.mono + STAGE_TIMEOUT, ready_since: None, repeats };
+        self.evictions.insert(id.clone(), eviction);
+        self.fx.timers.set(Timer::Eviction(id.clone()), now.mono + CHECK_INTERVAL);
+    }
+}
+
+fn activity(request: &GroupRequest, is_classic_group: bool) -> Activity<'_> {
+    let heartbeat = |member, epoch| match epoch {
+        JOIN => Activity::Join,
+        1.. => Activity::Own(member, ErrorCode::FENCED_MEMBER_EPOCH),
+        _ => Activity::Other,
+    };
+    match request {
+        GroupRequest::Join(request) if request.member_id.is_empty() => Activity::Join,
+        GroupRequest::Join(request) => Activity::Rejoin(&request.member_id),
+        GroupRequest::Sync(request) => Activity::Own(&request.member_id, ErrorCode::ILLEGAL_GENERATION),
+        GroupRequest::Heartbeat(request) => Activity::Own(&request.member_id, ErrorCode::ILLEGAL_GENERATION),
+        GroupRequest::ConsumerHeartbeat(request) => {
+            heartbeat(request.member_id.as_str(), request.member_epoch)
+        }
+        GroupRequest::StreamsHeartbeat(request) => {
+            heartbeat(request.member_id.as_str(), request.member_epoch)
+        }
+        GroupRequest::OffsetCommit(request) | GroupRequest::TxnOffsetCommit(_, request) => {
+            let error =
+                if is_classic_group { ErrorCode::ILLEGAL_GENERATION } else { ErrorCode::UNKNOWN_MEMBER_ID };
+            Activity::Own(&request.member_id, error)
+        }
+        _ => Activity::Other,
+    }
+}
