@@ -45,7 +45,7 @@ class Client:
         return [*self._program("Main"), bootstrap, prefix]
 
     def program(self, name: str, *words: str) -> list[str]:
-        """The command of `bank`, `findings`, `members`, `secure` or `writer`, for the newest release of a library that has it."""
+        """The command of another program, such as `bank` or `members`, for the newest release of a library that has it."""
         if self.library == "kafkajs":
             return ["node", f"{self._home}/{name}.js", *words]
         if self.library == "kafka-python":
@@ -109,7 +109,7 @@ class Client:
         _run("go", "build", "-tags", tags, "-o", self._home / "client", f"./{folder}", folder=source)
         if self.library == "franz-go" and self.is_newest:
             _run("go", "build", "-o", LOAD_PROGRAM, "./load", folder=source)
-            for name in ("bank", "findings", "members", "secure", "writer"):
+            for name in ("bank", "findings", "members", "ownership", "secure", "writer"):
                 _run("go", "vet", f"./{name}", folder=source)
                 _run("go", "build", "-o", self._home / name, f"./{name}", folder=source)
 

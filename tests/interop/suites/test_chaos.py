@@ -11,6 +11,8 @@ from versions import CLIENTS
 from waiting import run
 
 CLIENT = Client("confluent-kafka", CLIENTS["confluent-kafka"][0])
+FRANZ_GO = Client("franz-go", CLIENTS["franz-go"][0])
+PROTOCOLS = ("eager", "cooperative", "consumer")
 SEEDS = range(1, 21)
 BUGGY_SEEDS = SEEDS[:5]
 # Number of clusters that run side by side. They mostly wait.
@@ -24,20 +26,22 @@ class ChaosSuite(unittest.TestCase):
         home = self.enterContext(tempfile.TemporaryDirectory(prefix="kr-chaos-"))
         self.env = os.environ | {"KR_DATA_DIR": f"{home}/data", "KR_CONFIG": f"{home}/config.toml"}
 
-    def outcome(self, application, version, options):
+    def outcome(self, program, options):
         """Runs an application. Returns its exit code and its output."""
-        command = [KR, "dev", "run", "--topic", "orders:3", *options, "--", *CLIENT.program("chaos", application, version)]
+        command = [KR, "dev", "run", "--topic", "orders:3", *options, "--", *program]
         ended = run(command, env=self.env, seconds=300, check=False)
         return ended.returncode, (ended.stdout + ended.stderr).decode()
 
-    def check(self, application, problem, *options):
+    def outcomes(self, program, seeds, options):
+        """Runs `program(version)`. Checks that the bug needs faults, and returns the outcomes of both versions by seed."""
+
         def chaos(version, seed):
-            return pool.submit(self.outcome, application, version, ["--chaos", "--seed", seed, *options])
+            return pool.submit(self.outcome, program(version), ["--chaos", "--seed", seed, *options])
 
         pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
-        undisturbed = pool.submit(self.outcome, application, "buggy", [])
+        undisturbed = pool.submit(self.outcome, program("buggy"), [])
         buggy = {seed: chaos("buggy", seed) for seed in BUGGY_SEEDS}
-        corrected = {seed: chaos("corrected", seed) for seed in SEEDS}
+        corrected = {seed: chaos("corrected", seed) for seed in seeds}
         try:
             concurrent.futures.wait([undisturbed, *buggy.values(), *corrected.values()])
         finally:
@@ -45,16 +49,42 @@ class ChaosSuite(unittest.TestCase):
             pool.shutdown(cancel_futures=True)
         code, output = undisturbed.result()
         self.assertEqual(0, code, f"the bug shows without faults\n{output}")
-        for seed, future in buggy.items():
-            code, output = future.result()
+        return [{seed: future.result() for seed, future in runs.items()} for runs in (buggy, corrected)]
+
+    def check(self, application, problem, *options):
+        buggy, corrected = self.outcomes(lambda version: CLIENT.program("chaos", application, version), SEEDS, options)
+        for seed, (code, output) in buggy.items():
             with self.subTest("buggy", seed=seed):
                 self.assertEqual(WRONG, code, output)
                 self.assertIn(problem, output)
-        for seed, future in corrected.items():
-            code, output = future.result()
+        for seed, (code, output) in corrected.items():
             with self.subTest("corrected", seed=seed):
                 self.assertEqual(0, code, output)
                 self.assertRegex(output, r"hits in .*outage \d+, .*lost-ack \d+")
+
+    def check_ownership(self, application, problem, protocol):
+        """These applications work for ten seconds, so the timing decides whether a single run shows the bug."""
+
+        def program(version):
+            return FRANZ_GO.program("ownership", application, version, protocol)
+
+        buggy, corrected = self.outcomes(program, BUGGY_SEEDS, [])
+        missed = [output for code, output in buggy.values() if code != WRONG or problem not in output]
+        self.assertLess(2 * len(missed), len(buggy), "\n".join(missed))
+        for seed, (code, output) in corrected.items():
+            with self.subTest("corrected", seed=seed):
+                self.assertEqual(0, code, output)
+                self.assertRegex(output, r"hits in .*evict \d+")
+
+    def test_consumer_that_removes_duplicates_in_the_memory_of_one_instance(self):
+        for protocol in PROTOCOLS:
+            with self.subTest(protocol):
+                self.check_ownership("billing", "orders were charged twice", protocol)
+
+    def test_consumer_that_keeps_the_cache_of_a_lost_partition(self):
+        for protocol in PROTOCOLS:
+            with self.subTest(protocol):
+                self.check_ownership("counter", "orders were not counted", protocol)
 
     def test_producer_without_idempotence(self):
         self.check("idempotence", "orders are stored twice")
