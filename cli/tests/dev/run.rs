@@ -150,15 +150,6 @@ fn workers_of_a_killed_command_are_ended() {
 }
 
 #[test]
-fn killed_command_does_not_end_other_runs_of_its_snapshot() {
-    let user = User::new();
-    user.done(&["dev", "run", "-n", "1", "--", env!("CARGO_BIN_EXE_kr"), "dev", "snapshot", "save", "seed"]);
-    let inner =
-        format!("{} dev run --snapshot seed -- sh -c 'kill -KILL $$'; echo $?", env!("CARGO_BIN_EXE_kr"));
-    assert_eq!(user.done(&["dev", "run", "--snapshot", "seed", "--", "sh", "-c", &inner]), "137\n");
-}
-
-#[test]
 fn ephemeral_cluster_is_removed_if_its_output_is_closed() {
     let user = User::new();
     let (reader, writer) = std::io::pipe().expect("a pipe");

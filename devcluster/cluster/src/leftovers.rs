@@ -24,7 +24,7 @@ pub const RUN_PREFIX: &str = "run-";
 const TERM_GRACE_PERIOD: Duration = Duration::from_secs(2);
 const TERM_POLL: Duration = Duration::from_millis(10);
 
-/// Returns the value of [`RUN_VARIABLE`] for a cluster. The cluster id alone is not unique: copies of a snapshot share it.
+/// Returns the value of [`RUN_VARIABLE`] for a cluster. The cluster id alone is not unique, because users can choose it.
 pub fn run_id(state: &State) -> String {
     format!("{}:{}", state.name, state.cluster_id)
 }
@@ -154,6 +154,29 @@ mod tests {
             // Waiting closes the input.
             child.wait().expect("cat ends");
         }
+    }
+
+    #[tokio::test]
+    async fn processes_of_another_cluster_with_the_same_id_are_not_ended() {
+        let id = format!("id-{}", std::process::id());
+        let states =
+            ["run-1", "run-2"].map(|name| State::new(name.to_owned(), id.clone(), Profile::Fast, true));
+        let mut children = states.each_ref().map(|state| {
+            let mut command = Command::new("cat");
+            command
+                .env(RUN_VARIABLE, run_id(state))
+                .stdin(std::process::Stdio::piped())
+                .spawn()
+                .expect("cat runs")
+        });
+        // A new process has no environment for a moment.
+        let deadline = Instant::now() + Duration::from_secs(30);
+        while states.iter().any(|state| processes(&run_id(state)).is_empty()) {
+            assert!(Instant::now() < deadline);
+        }
+        end_processes(&states[0]).await;
+        // Waiting closes the input, so a process that got no signal succeeds.
+        assert_eq!(children.each_mut().map(|child| child.wait().expect("cat ends").success()), [false, true]);
     }
 
     #[tokio::test]
