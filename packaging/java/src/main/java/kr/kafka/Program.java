@@ -1,0 +1,111 @@
+package kr.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+
+/** Finds and runs the program {@code kr}. */
+final class Program {
+    private static final Map<String, String> NAMES =
+        Map.of("amd64", "x86_64", "arm64", "aarch64", "Linux", "linux", "Mac OS X", "macos");
+
+    private Program() {}
+
+    static ProcessBuilder command(List<String> words) throws IOException {
+        List<String> command = new ArrayList<>(words);
+        Optional<String> chosen = variable("KR_BIN");
+        command.add(0, chosen.isPresent() ? chosen.get() : unpack().toString());
+        return new ProcessBuilder(command);
+    }
+
+    /** Returns the output of a command, which must succeed. */
+    static String run(List<String> words, Map<String, String> variables, String input) {
+        String shown = "kr " + String.join(" ", words);
+        try {
+            ProcessBuilder command = command(words);
+            command.environment().putAll(variables);
+            Process process = command.start();
+            try {
+                Future<byte[]> output = inBackground(process.getInputStream()::readAllBytes);
+                Future<byte[]> messages = inBackground(process.getErrorStream()::readAllBytes);
+                inBackground(() -> {
+                    try (OutputStream stdin = process.getOutputStream()) {
+                        stdin.write(input.getBytes(UTF_8));
+                        return null;
+                    }
+                });
+                if (process.waitFor() != 0) {
+                    throw new KrException(shown + "\n" + new String(messages.get(), UTF_8).strip());
+                }
+                return new String(output.get(), UTF_8);
+            } finally {
+                process.destroy();
+            }
+        } catch (IOException | ExecutionException error) {
+            throw new KrException("cannot run " + shown, error);
+        } catch (InterruptedException error) {
+            Thread.currentThread().interrupt();
+            throw new KrException("cannot wait for " + shown, error);
+        }
+    }
+
+    private static <T> Future<T> inBackground(Callable<T> work) {
+        FutureTask<T> task = new FutureTask<>(work);
+        new Thread(task, "kr").start();
+        return task;
+    }
+
+    /** Copies the program from the jar to the user's cache, unless it is there. */
+    private static synchronized Path unpack() throws IOException {
+        String resources = "programs/" + name("os.arch") + "-" + name("os.name");
+        Path cache = variable("XDG_CACHE_HOME").map(Path::of).orElse(Path.of(System.getProperty("user.home"), ".cache"));
+        Path directory;
+        try (InputStream digest = Program.class.getResourceAsStream(resources + "/sha256")) {
+            if (digest == null) {
+                throw new KrException("this jar has no " + resources + "; install kr, and set KR_BIN to its path");
+            }
+            directory = cache.resolve("kr-kafka").resolve(new String(digest.readAllBytes(), UTF_8));
+        }
+        Path program = directory.resolve("kr");
+        if (Files.exists(program)) {
+            return program;
+        }
+        Path lockFile = Files.createDirectories(directory).resolve("lock");
+        try (FileChannel lock = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            InputStream content = Program.class.getResourceAsStream(resources + "/kr")) {
+            // Other JVMs may unpack it at the same time.
+            lock.lock();
+            if (!Files.exists(program)) {
+                Path partial = directory.resolve("kr.tmp");
+                Files.copy(content, partial, StandardCopyOption.REPLACE_EXISTING);
+                Files.setPosixFilePermissions(partial, PosixFilePermissions.fromString("rwxr-xr-x"));
+                Files.move(partial, program, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        return program;
+    }
+
+    private static String name(String property) {
+        return NAMES.getOrDefault(System.getProperty(property), System.getProperty(property));
+    }
+
+    private static Optional<String> variable(String name) {
+        return Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
+    }
+}
