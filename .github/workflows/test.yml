@@ -32,7 +32,7 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: sudo apt-get update && sudo apt-get install --yes kcat zsh fish
-      - run: rustup target add aarch64-apple-darwin
+      - run: rustup target add aarch64-apple-darwin aarch64-unknown-linux-gnu
       - if: github.event_name != 'schedule'
         run: .ci/run
       - if: github.event_name == 'schedule'

@@ -1,0 +1,91 @@
+"""Builds the program, and reads from its file on which machines it runs."""
+
+import json
+import platform
+import re
+import shutil
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from .files import ROOT, BuildError, File, run
+
+# Minor version of the oldest glibc with which the programs of a release run.
+OLDEST_GLIBC = 17
+
+MACHINES = ["x86_64", "aarch64"]
+SYSTEMS = {"linux": "unknown-linux-gnu", "macos": "apple-darwin"}
+TARGETS = [f"{machine}-{system}" for system in SYSTEMS.values() for machine in MACHINES]
+
+# Magic number of a format, and the offset of the processor type with its values for `MACHINES`.
+FORMATS = {"linux": (b"\x7fELF", 18, [0x3E, 0xB7]), "macos": (b"\xcf\xfa\xed\xfe", 4, [0x07, 0x0C])}
+
+CARGO_OPTIONS = ["--release", "--locked", "-p", "kr", "--bin", "kr", "--message-format", "json-render-diagnostics"]
+
+
+@dataclass
+class Program:
+    path: Path
+    content: bytes
+    system: str
+    machine: str
+
+    @staticmethod
+    def read(path: Path) -> "Program":
+        content = path.read_bytes()
+        for system, (magic, offset, types) in FORMATS.items():
+            if content.startswith(magic) and content[offset] in types:
+                program = Program(path, content, system, MACHINES[types.index(content[offset])])
+                program.strip()
+                return program
+        raise BuildError(f"{path} is not a program for Linux or macOS on x86-64 or ARM")
+
+    def strip(self) -> None:
+        """Removes the symbols, which only a debug build has. The tool knows only programs for this machine."""
+        if self.system == "linux" and self.target == host_target() and shutil.which("strip"):
+            with tempfile.TemporaryDirectory() as work:
+                run("strip", "-o", Path(work, "kr"), self.path.absolute())
+                self.content = Path(work, "kr").read_bytes()
+
+    @property
+    def target(self) -> str:
+        return f"{self.machine}-{SYSTEMS[self.system]}"
+
+    @property
+    def platform(self) -> str:
+        """Name in the file names of tarballs, and of the program's directory in the npm package and the jar."""
+        return f"{self.machine}-{self.system}"
+
+    @property
+    def glibc(self) -> int | None:
+        """Minor version of the oldest glibc with which it runs, or None if it uses none."""
+        return max(map(int, re.findall(rb"\0GLIBC_2\.(\d+)", self.content)), default=None)
+
+    def is_portable(self) -> bool:
+        return (self.glibc or 0) <= OLDEST_GLIBC
+
+    def file(self) -> File:
+        return File(self.content, 0o755)
+
+
+def host_target() -> str:
+    machine = platform.machine().replace("arm64", "aarch64")
+    return f"{machine}-{SYSTEMS['macos' if platform.system() == 'Darwin' else 'linux']}"
+
+
+def build_native() -> Program:
+    """Builds a program for this machine, with its own C compiler."""
+    return built_by("cargo", "build", *CARGO_OPTIONS)
+
+
+def build_portable(target: str) -> Program:
+    """Builds a program for all machines of a target. For Linux, zig links it against the oldest glibc."""
+    if "linux" not in target:
+        return built_by("cargo", "build", *CARGO_OPTIONS, "--target", target)
+    zigbuild = [ROOT / "packaging/toolchain", target, "cargo-zigbuild", "zigbuild"]
+    return built_by(*zigbuild, *CARGO_OPTIONS, "--target", f"{target}.2.{OLDEST_GLIBC}")
+
+
+def built_by(*command: object) -> Program:
+    messages = [json.loads(line) for line in run(*command).splitlines() if line.startswith("{")]
+    return Program.read(Path([message["executable"] for message in messages if message.get("executable")][-1]))
