@@ -4,125 +4,79 @@ Each section is a project: the first line of a code block names its file, and th
 """
 
 import os
-import pathlib
 import re
-import shutil
-import sys
-import tempfile
 import unittest
 
-from cluster import KR
-from waiting import run
+from project import Project, section
 
-PAGE = pathlib.Path(__file__).parents[3] / "docs" / "dev" / "testing.md"
-BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-# The comment that names a file, in the languages of the page.
-FILE_NAME = re.compile(r"(?:#|//|<!--) (\S+\.\w+)(?: -->)?\n")
 # Number of tests in a suite. It is above the counts from which `kr dev clients` reports a finding.
 SUITE = 12
 
 
-def section(title):
-    """The files and the shell commands of a section."""
-    text = PAGE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
-    files, commands = {}, []
-    for language, code in BLOCK.findall(text):
-        if language == "sh":
-            commands.append(code)
-        else:
-            files[FILE_NAME.match(code)[1]] = code
-    return files, commands
-
-
 class Examples(unittest.TestCase):
-    def setUp(self):
-        self.home = pathlib.Path(tempfile.mkdtemp(prefix="kr-testing-"))
-        self.addCleanup(shutil.rmtree, self.home, ignore_errors=True)
-        self.project = self.home / "project"
-        programs = self.home / "bin"
-        programs.mkdir()
-        (programs / "kr").symlink_to(KR)
-        self.env = os.environ | {
-            "KR_DATA_DIR": str(self.home / "data"),
-            "KR_CONFIG": str(self.home / "config.toml"),
-            "PATH": f"{programs}:{os.environ['PATH']}",
-        }
-
-    def write(self, files):
-        for name, code in files.items():
-            path = self.project / name
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(code)
-
-    def type(self, *commands):
-        """Runs shell commands in the project and returns their output."""
-        script = "\n".join([f"set -e; cd {self.project}; exec 2>&1", *commands])
-        ended = run(["bash", "-c", script], env=self.env, seconds=600)
-        self.assertEqual([], list((self.home / "data" / "clusters").iterdir()), "a cluster is left")
-        return ended.stdout.decode()
+    def open(self, title, package=None):
+        """Creates the project of a section, and returns its commands."""
+        self.project = Project(self.addCleanup, package)
+        files, commands = section(title)
+        self.project.write(files)
+        if any(name.endswith(".py") for name in files):
+            self.project.add_python()
+        return commands
 
     def as_suite(self, commands, name, test, numbered):
         """Repeats the test at the end of a file, and runs the suite with the check for mistakes of clients.
 
         `test` matches the text of the test, and `numbered` its name.
         """
-        path = self.project / name
-        code = path.read_text()
+        code = (self.project.directory / name).read_text()
         found = re.search(test, code, re.DOTALL)[0]
         copies = [found.replace(numbered, f"{numbered}{number}") for number in range(SUITE)]
-        path.write_text(code.replace(found, "\n".join(copies)))
-        [command] = re.findall(r"^kr dev run -- (.*)$", "\n".join(commands), re.MULTILINE)
-        return self.type(f"kr dev run -- sh -c '{command} && kr dev clients --fail-on warning'")
-
-    def use_python(self):
-        """An environment for `pip install`."""
-        run([sys.executable, "-m", "venv", self.home / "venv"])
-        self.env["PATH"] = f"{self.home}/venv/bin:{self.env['PATH']}"
+        self.project.write({name: code.replace(found, "\n".join(copies))})
+        self.project.add_kr()
+        command = commands[-1].removeprefix("kr dev run -- ")
+        return self.project.type(f"kr dev run -- sh -c '{command} && kr dev clients --fail-on warning'")
 
     def test_pytest(self):
-        self.use_python()
-        files, commands = section("pytest")
-        self.write(files)
-        self.assertIn("1 passed", self.type(*commands))
-        self.assertIn(f"{SUITE} passed", self.as_suite(commands, "test_orders.py", r"def test_.*", "is_delivered"))
+        for title, package in ("pytest", "wheel"), ("Without a fixture", None):
+            with self.subTest(title):
+                commands = self.open(title, package)
+                self.assertIn("1 passed", self.project.type(*commands))
+                self.assertIn(f"{SUITE} passed", self.as_suite(commands, "test_orders.py", r"def test_.*", "is_delivered"))
 
     def test_faults(self):
-        self.use_python()
-        fixtures, _ = section("pytest")
-        files, commands = section("Tests with faults")
-        self.write(fixtures | files)
-        self.assertIn("4 passed", self.type(*commands))
+        self.open("Tests with faults", "wheel")
+        self.assertIn("4 passed", self.project.type(*section("pytest")[1]))
 
     def test_junit(self):
-        files, commands = section("JUnit")
-        self.write(files)
-        self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", self.type(*commands))
+        commands = self.open("JUnit", "jar")
+        self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", self.project.type(*commands))
         suite = self.as_suite(commands, "src/test/java/OrdersTest.java", r"    @Test.*\n    }\n", "IsDelivered")
         self.assertIn(f"Tests run: {SUITE}, Failures: 0, Errors: 0, Skipped: 0", suite)
 
     def test_jest(self):
-        files, commands = section("Jest")
-        self.write(files)
-        self.assertRegex(self.type(*commands), r"Tests: +1 passed")
+        commands = self.open("Jest", "npm")
+        self.assertRegex(self.project.type(*commands), r"Tests: +1 passed")
         suite = self.as_suite(commands, "orders.test.js", r"\ntest\(.*", "is delivered")
         self.assertRegex(suite, f"Tests: +{SUITE} passed")
 
     def test_go(self):
-        files, commands = section("Go")
-        self.write(files)
-        self.assertRegex(self.type(*commands), r"(?m)^ok\s+example.com/orders")
+        commands = self.open("Go")
+        self.assertRegex(self.project.type(*commands), r"(?m)^ok\s+example.com/orders")
         suite = self.as_suite(commands, "orders_test.go", r"func Test.*", "IsDelivered")
         self.assertRegex(suite, r"(?m)^ok\s+example.com/orders\s+\d")
 
+    def test_rust(self):
+        commands = self.open("Rust")
+        self.project.env["PATH"] += os.pathsep + os.environ["PATH"]
+        self.assertIn("test order_is_delivered ... ok", self.project.type(*commands))
+
     def test_github_actions(self):
-        """The steps of the workflow that are commands, with `kr` in the cache."""
-        self.use_python()
+        """The steps of the workflow that are commands, with the wheel in the cache."""
+        self.open("pytest", "wheel")
         [workflow] = section("GitHub Actions")[0].values()
-        self.write(section("pytest")[0])
-        # The step that builds `kr` has a condition in its first line.
-        self.assertIn("1 passed", self.type(*re.findall(r"^ +- run: (.*)$", workflow, re.MULTILINE)))
+        # The step that builds the wheel has a condition in its first line.
+        self.assertIn("1 passed", self.project.type(*re.findall(r"^ +- run: (.*)$", workflow, re.MULTILINE)))
 
     def test_compacted_topic(self):
-        self.project.mkdir()
-        _, commands = section("Compacted topics")
-        self.assertRegex(self.type(*commands), r"written\n1 tea=2\n2 milk=3\n$")
+        commands = self.open("Compacted topics")
+        self.assertRegex(self.project.type(*commands), r"written\n1 tea=2\n2 milk=3\n$")
