@@ -59,7 +59,10 @@ impl Operator {
         }
         self.not_before = ctx.agenda.now() + ctx.chance.between(20, 300) * MS;
         let mut changes = changes_of_brokers(ctx);
-        if ctx.is_busy && ctx.plan.shape == ShapePlan::ChangeVoters && ctx.checks.voters.latest().is_some() {
+        // The removal of the leader starts an election, and the calm phase must have none.
+        let is_calm = ctx.agenda.now() < ctx.plan.calm.unwrap_or(0);
+        let may_change = ctx.is_busy && !is_calm && ctx.plan.shape == ShapePlan::ChangeVoters;
+        if may_change && ctx.checks.voters.latest().is_some() {
             // Two changes at once compete with each other.
             changes.extend(random_voter_change(ctx));
             changes.extend(random_voter_change(ctx).filter(|_| ctx.chance.percent(40)));
