@@ -452,7 +452,9 @@ fn down_removes_the_files_of_a_killed_ephemeral_cluster() {
     let pid = up["pid"].as_u64().expect("the value is a number").to_string();
     let killed = Command::new("kill").args(["-9", &pid]).status().expect("kill runs");
     assert!(killed.success());
-    let is_down = || user.item(&["dev", "status"])["state"] == "down";
+    // The status is an error if the process dies while it is asked.
+    let is_down =
+        || text(&user.kr(&["dev", "status", "-o", "jsonpath=$.items[0].state"]).stdout).trim() == "down";
     assert!(within(Duration::from_secs(30), is_down));
     user.done(&["dev", "down"]);
     assert_eq!(user.fails(&["dev", "status"]).0, 1, "the cluster is gone");

@@ -197,12 +197,8 @@ fn fetch_partition(
     let from = target.asked.fetch_offset;
     if from < partition.log.start_offset() || from > partition.log.end_offset() {
         // Only a follower learns the range of the log.
-        let error = ErrorCode::OFFSET_OUT_OF_RANGE;
-        return if wait.replica.is_some() {
-            FetchPartitionResponse { error, ..answer }
-        } else {
-            failed(error)
-        };
+        answer.error = ErrorCode::OFFSET_OUT_OF_RANGE;
+        return if wait.replica.is_some() { answer } else { failed(answer.error) };
     }
     if wait.replica.is_none()
         && let Some(follower) = nearest_follower(view, partition, &wait.rack, from)
