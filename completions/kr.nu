@@ -75,6 +75,7 @@ module completions {
     --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
     --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
     --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
     --quorum: string@"nu-complete kr dev up quorum" # Kind of metadata quorum of a new cluster [default: static]
     --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
     --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
@@ -98,6 +99,7 @@ module completions {
     --port: string            # Port of the first broker; the others follow; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
+    --container               # Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every address, and keep no settings of earlier starts
     --ephemeral               # Delete the cluster when it stops
     --fresh                   # Delete the data of an earlier cluster with this name first
     --detach(-d)              # Run the cluster in the background
@@ -182,7 +184,7 @@ module completions {
   }
 
   def "nu-complete kr dev run faults" [] {
-    [ "outage" "reject" "lost-ack" "error" "delay" "rebalance" "node" "all" ]
+    [ "outage" "reject" "lost-ack" "error" "delay" "rebalance" "node" "evict" "all" "none" ]
   }
 
   # Run a command with a temporary cluster
@@ -192,6 +194,7 @@ module completions {
     --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
     --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
     --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
     --quorum: string@"nu-complete kr dev run quorum" # Kind of metadata quorum of a new cluster [default: static]
     --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
     --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
@@ -216,6 +219,7 @@ module completions {
     --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
     --seed: string            # Repeat the schedule of this seed [default: random]
     --faults: string@"nu-complete kr dev run faults" # Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all but reject]
+    --restarts: string        # Also kill the command and all its processes with SIGKILL, and start it again, up to this many times
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
@@ -234,6 +238,119 @@ module completions {
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
     ...command: string        # Command with its arguments
+  ]
+
+  # Give a test fixture a cluster that ends with the process of the tests
+  export extern "kr dev fixture" [
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev fixture start roles" [] {
+    [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev fixture start quorum" [] {
+    [ "static" "dynamic" ]
+  }
+
+  def "nu-complete kr dev fixture start profile" [] {
+    [ "fast" "real" ]
+  }
+
+  def "nu-complete kr dev fixture start secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev fixture start wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
+  # Start a cluster on free ports, print one line of JSON, and delete the cluster when standard input ends
+  export extern "kr dev fixture start" [
+    --nodes(-n): string       # Number of brokers [default: 3]
+    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
+    --roles: string@"nu-complete kr dev fixture start roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
+    --quorum: string@"nu-complete kr dev fixture start quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --racks: string           # Rack names, assigned to the brokers in turn
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
+    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev fixture start profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
+    --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
+    --secure: string@"nu-complete kr dev fixture start secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev fixture start wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --context(-c): string     # Context to use, see `kr context list`
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  # Remove the topics and faults of a test; exits with 3 if one of its fault rules never fired
+  export extern "kr dev fixture reset" [
+    --topic: string           # Delete this topic if it exists; may be repeated
+    --rule: string            # Remove this fault rule, and fail if it never fired; may be repeated
+    --heal                    # If nodes, links or disks have faults, undo all faults and wait until the cluster is ready
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
   ]
 
   def "nu-complete kr dev status output" [] {
@@ -693,6 +810,7 @@ module completions {
     --since: string           # Also show clients that disconnected within this time, and omit older findings
     --fail-on: string@"nu-complete kr dev clients fail_on" # Exit with code 3 if a finding has at least this severity; all findings are warnings
     --fail                    # Older form of --fail-on warning
+    --ignore: string          # Leave out a finding, or `all`, of every client or of those with this client id, in which `*` is any text; may be repeated
     --reset                   # Afterwards, forget all findings, counts and disconnected clients
     --output(-o): string@"nu-complete kr dev clients output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -1247,6 +1365,7 @@ module completions {
   # Force groups to rebalance
   export extern "kr dev rebalance" [
     --all                     # Rebalance all groups that have members
+    --evict                   # Move the partitions of one member to the others for a moment
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --output(-o): string@"nu-complete kr dev rebalance output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work

@@ -127,7 +127,7 @@ jobs:
         run: |
           podman login --username "$GITHUB_ACTOR" --password-stdin "${IMAGE%%/*}" <<<"$GITHUB_TOKEN"
           podman manifest create images
-          for archive in kr-kafka-image-*.tar.gz; do podman manifest add images "docker-archive:$archive"; done
+          for archive in kr-kafka-image-*.tar; do podman manifest add images "docker-archive:$archive"; done
           podman manifest push --all images "docker://$IMAGE:${GITHUB_REF_NAME#v}"
         env:
           IMAGE: ${{ vars.IMAGE }}
