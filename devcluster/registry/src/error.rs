@@ -60,7 +60,7 @@ impl ApiError {
     }
 
     pub(crate) fn subject_not_found(subject: &str) -> Self {
-        Code::SUBJECT_NOT_FOUND.because(format!("subject {subject:?} not found"))
+        Code::SUBJECT_NOT_FOUND.because(format!("Subject '{subject}' not found."))
     }
 
     /// Returns the body of the response.

@@ -96,7 +96,8 @@ impl<'a> Call<'a> {
     pub(super) fn subject(&self) -> Result<&str, ApiError> {
         let subject = without_context(self.segments.first().map_or("", String::as_str))?;
         if subject.is_empty() || subject.contains(char::is_control) || RESERVED_SUBJECTS.contains(&subject) {
-            return Err(Code::INVALID_SUBJECT.because(format!("{subject:?} is not a valid subject")));
+            return Err(Code::INVALID_SUBJECT
+                .because(format!("The specified subject '{subject}' is not a valid subject")));
         }
         Ok(subject)
     }
@@ -108,8 +109,9 @@ impl<'a> Call<'a> {
             Ok(number @ 1..) => Ok(Some(number)),
             Ok(-1) => Ok(None),
             _ if text.eq_ignore_ascii_case("latest") => Ok(None),
-            _ => Err(Code::INVALID_VERSION
-                .because(format!("version {text:?} is neither a positive number nor latest"))),
+            _ => Err(Code::INVALID_VERSION.because(format!(
+                "The specified version '{text}' is not a valid version id. Use a positive number or latest"
+            ))),
         }
     }
 
@@ -125,8 +127,7 @@ impl<'a> Call<'a> {
     }
 
     pub(super) fn version_not_found(&self) -> ApiError {
-        let (subject, version) = (&self.segments[0], &self.segments[1]);
-        Code::VERSION_NOT_FOUND.because(format!("version {version} of subject {subject:?} not found"))
+        Code::VERSION_NOT_FOUND.because(format!("Version {} not found.", self.segments[1]))
     }
 
     /// Returns true if the parameters `deleted` and `deletedOnly` select something that is live or soft-deleted.
@@ -167,16 +168,18 @@ impl<'a> Call<'a> {
     pub(super) fn require_writable(&self, subject: Option<&str>) -> Result<(), ApiError> {
         match self.state.mode(subject) {
             Mode::ReadWrite | Mode::Import => Ok(()),
-            mode @ (Mode::ReadOnly | Mode::ReadOnlyOverride) => {
-                Err(Code::NOT_PERMITTED.because(format!("{} is in mode {}", describe(subject), mode.name())))
-            }
+            mode @ (Mode::ReadOnly | Mode::ReadOnlyOverride) => Err(Code::NOT_PERMITTED.because(format!(
+                "{} is in read-only mode ({})",
+                describe(subject),
+                mode.name()
+            ))),
         }
     }
 }
 
-/// Names a subject or the whole registry in a message.
+/// Names a subject or the whole registry at the start of a message.
 pub(super) fn describe(subject: Option<&str>) -> String {
-    subject.map_or_else(|| "the registry".to_owned(), |subject| format!("subject {subject:?}"))
+    subject.map_or_else(|| "The registry".to_owned(), |subject| format!("Subject '{subject}'"))
 }
 
 /// Removes the name of the default context from a subject, and refuses all other contexts.

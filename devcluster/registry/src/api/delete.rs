@@ -9,7 +9,7 @@ use crate::state::{State, Version};
 pub(super) fn version(call: &Call<'_>) -> Decided {
     let (state, version, is_permanent) = (call.state, call.version(true)?, call.flag("permanent"));
     let (subject, number) = (version.record.subject.as_str(), version.record.version);
-    let name = format!("version {number} of subject {subject:?}");
+    let name = format!("Subject '{subject}' Version {number}");
     if !is_permanent && !version.is_live() {
         return Err(already_deleted(Code::VERSION_SOFT_DELETED, &name));
     }
@@ -35,7 +35,7 @@ pub(super) fn subject(call: &Call<'_>) -> Decided {
     if state.versions(subject).next().is_none() {
         return Err(ApiError::subject_not_found(subject));
     }
-    let (name, latest) = (format!("subject {subject:?}"), state.latest(subject));
+    let (name, latest) = (format!("Subject '{subject}'"), state.latest(subject));
     if !is_permanent && latest.is_none() {
         return Err(already_deleted(Code::SUBJECT_SOFT_DELETED, &name));
     }
@@ -56,11 +56,11 @@ pub(super) fn subject(call: &Call<'_>) -> Decided {
 }
 
 fn already_deleted(code: Code, name: &str) -> ApiError {
-    code.because(format!("{name} is already soft-deleted; add permanent=true to delete it permanently"))
+    code.because(format!("{name} was soft deleted.Set permanent=true to delete permanently"))
 }
 
 fn not_yet_deleted(code: Code, name: &str) -> ApiError {
-    code.because(format!("{name} must be soft-deleted before it can be deleted permanently"))
+    code.because(format!("{name} was not deleted first before being permanently deleted"))
 }
 
 /// Fails if a live version refers to one of these versions, unless it is deleted together with them.
@@ -72,7 +72,7 @@ fn require_unreferenced(state: &State, versions: &[&Version]) -> Result<(), ApiE
     for version in versions {
         if let Some(other) = state.referrers(version).find(stays) {
             return Err(Code::STILL_REFERENCED.because(format!(
-                "{} is referenced by {}",
+                "One or more references exist to the schema: {} is referenced by {}",
                 name(version),
                 name(other)
             )));

@@ -36,7 +36,7 @@ fn imports(state: &State, references: &[Reference]) -> Result<Vec<Import>, Strin
 
 /// Describes a reference that leads nowhere.
 pub(super) fn missing(Reference { name, subject, version }: &Reference) -> String {
-    format!("reference {name:?} names version {version} of subject {subject:?}, which does not exist")
+    format!("No schema reference found for subject \"{subject}\" and version {version}, which {name:?} names")
 }
 
 /// Returns true if a stored version is this schema, apart from the layout of its text.

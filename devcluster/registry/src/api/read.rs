@@ -119,7 +119,7 @@ fn with_guid<'a>(call: &Call<'a>) -> Result<Vec<&'a Version>, ApiError> {
 
 fn at_least_one<'a>(versions: Vec<&'a Version>, id: &str) -> Result<Vec<&'a Version>, ApiError> {
     if versions.is_empty() {
-        return Err(Code::SCHEMA_NOT_FOUND.because(format!("schema {id} not found")));
+        return Err(Code::SCHEMA_NOT_FOUND.because(format!("Schema {id} not found")));
     }
     Ok(versions)
 }

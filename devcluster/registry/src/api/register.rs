@@ -42,11 +42,13 @@ impl Candidate {
         let body: Body = call.body(&UNSUPPORTED)?;
         let format = match body.schema_type.as_deref() {
             None | Some("") => Format::Avro,
-            Some(name) => Format::from_schema_type(name)
-                .ok_or_else(|| invalid(format!("schemaType {name:?} is not AVRO, PROTOBUF or JSON")))?,
+            Some(name) => Format::from_schema_type(name).ok_or_else(|| {
+                Code::INVALID_SCHEMA
+                    .because(format!("Invalid schema type {name}; use AVRO, PROTOBUF or JSON"))
+            })?,
         };
         let text = body.schema.filter(|text| !text.trim().is_empty());
-        let text = text.ok_or_else(|| invalid("the field schema is missing or empty".to_owned()))?;
+        let text = text.ok_or_else(|| Code::INVALID_SCHEMA.because("Empty schema"))?;
         let mut references = body.references.unwrap_or_default();
         for reference in &mut references {
             reference.subject = without_context(&reference.subject)?.to_owned();
@@ -135,7 +137,7 @@ impl Candidate {
 }
 
 fn invalid(reason: String) -> ApiError {
-    Code::INVALID_SCHEMA.because(format!("invalid schema: {reason}"))
+    Code::INVALID_SCHEMA.because(format!("Invalid schema: {reason}"))
 }
 
 fn live_versions<'a>(state: &'a State, subject: &str) -> Vec<&'a Version> {
@@ -156,7 +158,7 @@ pub(super) fn look_up(call: &Call<'_>) -> Decided {
     let exact = candidate.find(call.state, subject, with_deleted);
     match exact.or_else(|| candidate.find_normalized(call.state, subject, with_deleted)) {
         Some(version) => Decision::answer(version_fields(call, version)?),
-        None => Err(Code::SCHEMA_NOT_FOUND.because(format!("schema not found in subject {subject:?}"))),
+        None => Err(Code::SCHEMA_NOT_FOUND.because("Schema not found")),
     }
 }
 
@@ -212,11 +214,13 @@ pub(super) fn register(call: &Call<'_>) -> Decided {
 fn admit(call: &Call<'_>, subject: &str, candidate: &Candidate) -> Result<(), ApiError> {
     let state = call.state;
     call.require_writable(Some(subject))?;
-    let refuse = |reason: &str| Err(Code::NOT_PERMITTED.because(format!("subject {subject:?} {reason}")));
+    let refuse = |reason: &str| Err(Code::NOT_PERMITTED.because(format!("Subject '{subject}' {reason}")));
     match (state.mode(Some(subject)), candidate.id) {
         (Mode::Import, Some(_)) => return Ok(()),
-        (Mode::Import, None) => return refuse("is in mode IMPORT, so the request must have an id"),
-        (_, Some(_)) => return refuse("is not in mode IMPORT, so the request cannot choose an id"),
+        (Mode::Import, None) => {
+            return refuse("is not in read-write mode, but in IMPORT, so the request must have an id");
+        }
+        (_, Some(_)) => return refuse("is not in import mode, so the request cannot choose an id"),
         (_, None) => {}
     }
     let is_deleted =
@@ -231,14 +235,17 @@ fn admit(call: &Call<'_>, subject: &str, candidate: &Candidate) -> Result<(), Ap
     }
     let (level, conflicts) = (level.name(), conflicts.join("; "));
     Err(Code::INCOMPATIBLE
-        .because(format!("the schema is incompatible with subject {subject:?} ({level}): {conflicts}")))
+        .because(format!(
+"Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: {conflicts} ({level})")))
 }
 
 /// Returns the id that the client has chosen, the id of an equal schema, or a new one.
 fn choose_id(state: &State, Candidate { content, id, .. }: &Candidate) -> Result<i32, ApiError> {
     if let Some(id) = *id {
         if state.with_id(id).iter().any(|other| !is_same(state, other, content)) {
-            return Err(Code::NOT_PERMITTED.because(format!("id {id} belongs to another schema")));
+            return Err(Code::NOT_PERMITTED.because(format!(
+                "Overwrite new schema with id {id} is not permitted. The id belongs to another schema"
+            )));
         }
         return Ok(id);
     }
@@ -252,9 +259,9 @@ fn choose_version(state: &State, subject: &str, candidate: &Candidate) -> Result
     let next = state.versions(subject).next_back().map_or(Some(1), |last| last.record.version.checked_add(1));
     match (candidate.version, next) {
         (Some(chosen), _) if state.mode(Some(subject)) == Mode::Import => Ok(chosen),
-        (Some(chosen), Some(next)) if chosen != next => {
-            Err(invalid(format!("the next version is {next}, not {chosen}")))
-        }
+        (Some(chosen), Some(next)) if chosen != next => Err(Code::INVALID_SCHEMA.because(format!(
+            "Version is not one more than previous version: expected {next}, not {chosen}"
+        ))),
         (_, Some(next)) => Ok(next),
         (_, None) => Err(Code::NOT_PERMITTED.because("the highest possible version is in use")),
     }

@@ -40,7 +40,7 @@ pub(super) fn config(call: &Call<'_>) -> Decided {
     let scope = call.scope()?;
     if scope.is_some() && call.state.own_config(scope).is_none() && !call.flag("defaultToGlobal") {
         return Err(Code::NO_SUBJECT_LEVEL
-            .because(format!("{} has no compatibility level of its own", describe(scope))));
+            .because(format!("{} does not have subject-level compatibility configured", describe(scope))));
     }
     Decision::answer(call.state.config(scope).fields("compatibilityLevel"))
 }
@@ -54,7 +54,9 @@ pub(super) fn set_config(call: &Call<'_>) -> Decided {
     let level = body.compatibility.as_deref().map(Level::from_name);
     if level == Some(None) || level.is_none() && body.normalize.is_none() {
         let levels = Level::ALL.map(Level::name).join(", ");
-        return Err(Code::INVALID_LEVEL.because(format!("the field compatibility must be one of {levels}")));
+        return Err(
+            Code::INVALID_LEVEL.because(format!("Invalid compatibility level. Valid values are {levels}"))
+        );
     }
     call.require_writable(scope)?;
     let changed = Config { level: level.flatten(), normalize: body.normalize };
@@ -67,7 +69,7 @@ pub(super) fn set_config(call: &Call<'_>) -> Decided {
 pub(super) fn delete_config(call: &Call<'_>) -> Decided {
     let scope = call.scope()?;
     if scope.is_some() && call.state.own_config(scope).is_none() {
-        return Err(Code::SUBJECT_NOT_FOUND.because(format!("{} has no config of its own", describe(scope))));
+        return Err(ApiError::subject_not_found(scope.unwrap_or_default()));
     }
     call.require_writable(scope)?;
     let record = Record::Config { subject: scope.map(str::to_owned), config: None };
@@ -78,7 +80,8 @@ pub(super) fn delete_config(call: &Call<'_>) -> Decided {
 pub(super) fn mode(call: &Call<'_>) -> Decided {
     let scope = call.scope()?;
     if scope.is_some() && call.state.own_mode(scope).is_none() && !call.flag("defaultToGlobal") {
-        return Err(Code::NO_SUBJECT_MODE.because(format!("{} has no mode of its own", describe(scope))));
+        return Err(Code::NO_SUBJECT_MODE
+            .because(format!("{} does not have subject-level mode configured", describe(scope))));
     }
     Decision::answer(json!({ "mode": call.state.mode(scope).name() }))
 }
@@ -88,12 +91,12 @@ pub(super) fn set_mode(call: &Call<'_>) -> Decided {
     let (state, scope) = (call.state, call.scope()?);
     let mode = call.body::<ModeBody>(&[])?.mode.as_deref().and_then(Mode::from_name).ok_or_else(|| {
         Code::INVALID_MODE
-            .because(format!("the field mode must be one of {}", Mode::ALL.map(Mode::name).join(", ")))
+            .because(format!("Invalid mode. Valid values are {}", Mode::ALL.map(Mode::name).join(", ")))
     })?;
     let mut records = Vec::new();
     if mode == Mode::Import && state.mode(scope) != Mode::Import && !call.flag("force") {
         if state.versions_in(scope).any(Version::is_live) {
-            let message = format!("{} has schemas; add force=true to import into it", describe(scope));
+            let message = "Cannot import since found existing subjects; add force=true to import anyway";
             return Err(Code::NOT_PERMITTED.because(message));
         }
         // Without tombstones, these versions could return when compaction removes the record that deleted them.
@@ -108,7 +111,7 @@ pub(super) fn set_mode(call: &Call<'_>) -> Decided {
 pub(super) fn delete_mode(call: &Call<'_>) -> Decided {
     let scope = call.scope()?;
     let Some(mode) = call.state.own_mode(scope).or(scope.is_none().then(Mode::default)) else {
-        return Err(Code::SUBJECT_NOT_FOUND.because(format!("{} has no mode of its own", describe(scope))));
+        return Err(ApiError::subject_not_found(scope.unwrap_or_default()));
     };
     let record = Record::Mode { subject: scope.map(str::to_owned), mode: None };
     Decision::change(vec![record], json!({ "mode": mode.name() }))

@@ -341,3 +341,34 @@ fn invalid_and_unsupported_requests_have_their_codes() {
     assert_eq!(machine.register(":.:a", with(with_blanks, "id", json!(-1))), Ok((1, 1)));
     assert_eq!(machine.ask("GET /contexts/./subjects"), Ok(json!(["a"])));
 }
+
+#[test]
+fn errors_have_the_phrases_that_tests_of_applications_match() {
+    let mut machine = Machine::default();
+    machine.register("s", avro(&["a"])).unwrap();
+    for (method, path, body, phrase) in [
+        ("GET", "/subjects/x/versions", Value::Null, "Subject 'x' not found.$"),
+        ("GET", "/subjects/s/versions/9", Value::Null, "Version 9 not found.$"),
+        ("GET", "/schemas/ids/9", Value::Null, "Schema 9 not found$"),
+        ("POST", "/subjects/s", avro(&["b"]), "Schema not found$"),
+        (
+            "GET",
+            "/subjects/s/versions/a",
+            Value::Null,
+            "The specified version 'a' is not a valid version id.",
+        ),
+        (
+            "POST",
+            "/subjects/s/versions",
+            avro(&["b"]),
+            "Schema being registered is incompatible with an earlier schema",
+        ),
+        ("POST", "/subjects/s/versions", json!({ "schema": "{" }), "Invalid schema"),
+        ("PUT", "/config", json!({ "compatibility": "x" }), "Invalid compatibility level"),
+    ] {
+        let request =
+            hyper::Request::builder().method(method).uri(path).body(body.to_string().into()).unwrap();
+        let message = decide(&machine.state, &request).unwrap_err().message + "$";
+        assert!(message.starts_with(phrase), "{message}");
+    }
+}
