@@ -10,18 +10,20 @@ use kr_client::options::NodeLogin;
 use kr_client::private_file::write_private_unsynced;
 use kr_client::{Address, Options};
 use kr_kafka::listener::SecurityProtocol;
-use kr_node::{Level, ListenerConfig, Listeners, NodeSecret};
+use kr_node::{Level, ListenerConfig, Listeners};
 use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
 use tokio::sync::watch;
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
+use crate::nodes::host::Site;
 use crate::nodes::reservation::take;
 use crate::os::ports::PortError;
 use crate::plan::PortRule;
 use crate::spec::listen::addresses;
 use crate::state_file::State;
+use crate::traffic::registry::RegistryTraffic;
 
 /// Default port, as in Confluent's registry.
 const PORT: u16 = 8081;
@@ -56,14 +58,13 @@ pub(crate) fn listen(
 /// Starts the registry. It contacts no broker before [`Registry::load`].
 pub(crate) fn start(
     sockets: Vec<TcpListener>,
-    cluster_dir: &ClusterDir,
+    site: &Site,
     state: watch::Receiver<Arc<State>>,
     listeners: &Listeners,
-    secret: &NodeSecret,
 ) -> Result<Registry, UpError> {
     let listener = &listeners.brokers[0];
     let login = login(listener, &state.borrow());
-    let node_login = listeners.accepts_node_logins().then(|| NodeLogin(secret.frame().concat()));
+    let node_login = listeners.accepts_node_logins().then(|| NodeLogin(site.node_secret.frame().concat()));
     let options = move || {
         let state = state.borrow();
         let brokers = state.nodes.iter().filter(|node| node.roles.is_broker());
@@ -72,9 +73,15 @@ pub(crate) fn start(
     };
     // The files are read for each connection, so that `kr dev renew` applies.
     let tls = listener.tls.clone().map(|tls| Box::new(move || kr_server::tls_config(&tls)) as TlsLoader);
-    let logs = cluster_dir.logs();
+    let logs = site.cluster_dir.logs();
+    let requests = RegistryTraffic {
+        rules: site.fault_rules.clone(),
+        traffic: Arc::clone(&site.traffic),
+        logs: logs.clone(),
+    };
     let log = Box::new(move |line: &str| logs::sink(&logs, logs::SUPERVISOR)(Level::Warn, line));
-    let access = ClusterAccess { options: Box::new(options), tls, login, log };
+    let access =
+        ClusterAccess { options: Box::new(options), tls, login, middleware: requests.into_middleware(), log };
     Registry::start(access, sockets).map_err(|error| UpError::Registry { reason: error.to_string() })
 }
 

@@ -264,8 +264,7 @@ pub(crate) async fn start(
     }
     let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
     let state = watch::Sender::new(Arc::new(state));
-    let start_registry =
-        |sockets| registry::start(sockets, &cluster_dir, state.subscribe(), &listeners, &site.node_secret);
+    let start_registry = |sockets| registry::start(sockets, &site, state.subscribe(), &listeners);
     let registry = registry_sockets.map(start_registry).transpose()?;
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();

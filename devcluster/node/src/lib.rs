@@ -60,6 +60,6 @@ pub use node::Node;
 pub use observation::{FaultHit, Observation, ObservedDetail, RequestCounts, RequestOutcome, ServedRequest};
 pub use output::{Level, Output};
 pub use seed::Seed;
-pub use selection::{Api, RequestInfo, Selector, SelectorError, Source, Subject};
+pub use selection::{Api, RegistryRequest, RequestInfo, Selector, SelectorError, Source, Subject};
 pub use start::{StartError, format};
 pub use status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};

@@ -1,6 +1,12 @@
 //! Errors of the REST API, with the codes of Confluent's registry.
+//!
+//! Tests of applications match the phrases of its errors, so messages start with those. Clients compare the messages
+//! for missing subjects, versions and schemas as a whole, so nothing may be added to them.
 
-use kr_registry::api::{ErrorBody, code};
+use hyper::header::{HeaderValue, WWW_AUTHENTICATE};
+use kr_registry::api::{ErrorBody, MEDIA_TYPE, code};
+
+use crate::http::{self, Response, StatusCode};
 
 /// Value of `error_code`. Its first three digits are the HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,8 +69,16 @@ impl ApiError {
         Code::SUBJECT_NOT_FOUND.because(format!("Subject '{subject}' not found."))
     }
 
-    /// Returns the body of the response.
-    pub(crate) fn body(&self) -> String {
-        serde_json::json!(ErrorBody { error_code: self.code.0, message: self.message.clone() }).to_string()
+    /// Returns the response that reports the error.
+    pub(crate) fn response(&self) -> Response {
+        let body = serde_json::json!(ErrorBody { error_code: self.code.0, message: self.message.clone() });
+        let status = StatusCode::from_u16(self.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        let mut response = http::response(status, MEDIA_TYPE, body.to_string());
+        if status == StatusCode::UNAUTHORIZED {
+            response
+                .headers_mut()
+                .insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"kr dev\""));
+        }
+        response
     }
 }

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::future::Future;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,10 +31,14 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// First byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Request with its whole body.
+/// Request with its whole body. Its extensions have the [`SocketAddr`] of the client.
 pub type Request = hyper::Request<Bytes>;
 /// Response with its whole body.
 pub type Response = hyper::Response<String>;
+
+/// Extension of a response that makes the server close the connection instead of sending it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CloseConnection;
 
 /// Limits of a server.
 #[derive(Clone, Copy, Debug)]
@@ -88,29 +93,37 @@ pub async fn serve<S: Service>(service: Arc<S>, socket: std::net::TcpListener) -
 /// Serves one connection. Nobody reads the error: a client that is too slow or has left needs no answer.
 async fn connection<S: Service>(service: Arc<S>, stream: TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
-    let Some(config) = service.tls()? else { return exchange(&*service, stream, None).await };
+    let client = stream.peer_addr()?;
+    let Some(config) = service.tls()? else { return exchange(&*service, stream, client, None).await };
     let mut first = [0];
     timeout(S::LIMITS.wait, stream.peek(&mut first)).await??;
     if first != [TLS_HANDSHAKE] {
-        return exchange(&*service, stream, Some("this port uses TLS; change the URL to https")).await;
+        return exchange(&*service, stream, client, Some("this port uses TLS; change the URL to https"))
+            .await;
     }
     let stream = timeout(S::LIMITS.wait, TlsAcceptor::from(Arc::new(config)).accept(stream)).await??;
-    exchange(&*service, stream, None).await
+    exchange(&*service, stream, client, None).await
 }
 
 /// Answers the requests of a connection, or refuses them all for the given reason.
 async fn exchange<S: Service>(
     service: &S,
     stream: impl AsyncRead + AsyncWrite + Unpin,
+    client: SocketAddr,
     refusal: Option<&str>,
 ) -> io::Result<()> {
     let session = &S::Session::default();
-    let answer = service_fn(|request| async move {
-        Ok::<_, Infallible>(match (read_body(request, S::LIMITS).await, refusal) {
+    let answer = service_fn(|mut request: hyper::Request<Incoming>| async move {
+        request.extensions_mut().insert(client);
+        let response = match (read_body(request, S::LIMITS).await, refusal) {
             (_, Some(reason)) => service.refusal(StatusCode::BAD_REQUEST, reason),
             (Ok(request), None) => service.answer(session, request).await,
             (Err((status, reason)), None) => service.refusal(status, &reason),
-        })
+        };
+        match response.extensions().get() {
+            Some(CloseConnection) => Err(io::Error::from(io::ErrorKind::ConnectionAborted)),
+            None => Ok(response),
+        }
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(S::LIMITS.wait).max_buf_size(HEAD_MAX_BYTES);

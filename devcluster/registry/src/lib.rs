@@ -14,6 +14,7 @@ mod error;
 pub mod http;
 mod login;
 mod memory;
+mod middleware;
 mod record;
 mod service;
 mod state;
@@ -21,5 +22,6 @@ mod topic;
 
 pub use login::Login;
 pub use memory::MemoryRegistry;
+pub use middleware::{Exchange, Middleware, error_response};
 pub use service::{ClusterAccess, Registry, TlsLoader};
 pub use topic::{CLIENT_ID, TOPIC};

@@ -5,7 +5,6 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use hyper::header::{HeaderValue, WWW_AUTHENTICATE};
 use kr_client::Options;
 use kr_registry::api::MEDIA_TYPE;
 use kr_schema::limits::MAX_SCHEMA_BYTES;
@@ -15,8 +14,9 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::api::{self, Decision};
 use crate::error::{ApiError, Code};
-use crate::http::{self, Limits, Request, Response, ServerConfig, StatusCode};
+use crate::http::{self, CloseConnection, Limits, Request, Response, ServerConfig, StatusCode};
 use crate::login::{Login, Session};
+use crate::middleware::{Exchange, Middleware};
 use crate::record::Record;
 use crate::topic::{Position, Replayed, TOPIC, Topic};
 
@@ -38,6 +38,8 @@ pub struct ClusterAccess {
     pub tls: Option<TlsLoader>,
     /// Login of the brokers, if they use SASL.
     pub login: Option<Login>,
+    /// Step around each request.
+    pub middleware: Middleware,
     /// Writes a warning to the log of the cluster.
     pub log: Box<dyn Fn(&str) + Send + Sync>,
 }
@@ -54,6 +56,7 @@ pub(crate) struct RegistryService {
     topic: Option<Topic>,
     tls: Option<TlsLoader>,
     login: Option<Login>,
+    middleware: Option<Middleware>,
     /// Signal that the brokers are ready for the topic.
     may_load: Notify,
     pub(crate) replayed: watch::Sender<Replayed>,
@@ -69,9 +72,12 @@ impl Registry {
     /// # Errors
     /// Fails if the thread cannot be started.
     pub fn start(cluster: ClusterAccess, sockets: Vec<TcpListener>) -> io::Result<Self> {
-        let ClusterAccess { options, tls, login, log } = cluster;
+        let ClusterAccess { options, tls, login, middleware, log } = cluster;
         let topic = Some(Topic { options, log, connected: OnceLock::new() });
-        Self::spawn(RegistryService { topic, tls, login, ..RegistryService::default() }, sockets)
+        Self::spawn(
+            RegistryService { topic, tls, login, middleware: Some(middleware), ..RegistryService::default() },
+            sockets,
+        )
     }
 
     /// Starts a registry without a cluster, which records its requests.
@@ -148,32 +154,39 @@ impl RegistryService {
         known.map_or_else(|| format!("the topic {TOPIC} is not available"), |problem| problem.text)
     }
 
-    async fn handle(self: &Arc<Self>, session: &Session, request: Request) -> Result<String, ApiError> {
-        let deadline = Instant::now() + STORE_TIMEOUT;
+    /// Checks the credentials of a request. Returns the name of its user, if it has sent one with a password.
+    async fn log_in(
+        &self,
+        session: &Session,
+        request: &Request,
+        deadline: Instant,
+    ) -> Result<Option<String>, ApiError> {
+        let (Some(login), Some(topic)) = (&self.login, &self.topic) else { return Ok(None) };
+        let checked =
+            timeout_at(deadline, login.check(session, request.headers(), || topic.client_options()));
+        checked
+            .await
+            .map_err(|_| Code::UNAVAILABLE.because("cannot check the credentials: no broker responds"))??;
+        Ok(http::basic_credentials(request.headers()).map(|(user, _)| user))
+    }
+
+    async fn handle(self: &Arc<Self>, request: &Arc<Request>, deadline: Instant) -> Result<String, ApiError> {
         let late = |what: &str| {
             let message = format!("{what} within {}: {}", show_duration(STORE_TIMEOUT), self.problem());
             Code::STORE_TIMED_OUT.because(message)
         };
-        if let (Some(login), Some(topic)) = (&self.login, &self.topic) {
-            let checked =
-                timeout_at(deadline, login.check(session, request.headers(), || topic.client_options()));
-            checked.await.map_err(|_| {
-                Code::UNAVAILABLE.because("cannot check the credentials: no broker responds")
-            })??;
-        }
         let mut replayed = self.replayed.subscribe();
         if timeout_at(deadline, replayed.wait_for(|now| now.state.is_some())).await.is_err() {
             return Err(late("the schemas were not loaded"));
         }
-        let request = Arc::new(request);
-        let (mut decision, position) = self.decide(&request).await?;
+        let (mut decision, position) = self.decide(request).await?;
         if decision.records.is_empty() {
             return Ok(decision.answer);
         }
         let turn = timeout_at(deadline, self.turn.clone().lock_owned()).await;
         let turn = turn.map_err(|_| late("an earlier change was not stored"))?;
         if position != replayed.borrow().position {
-            (decision, _) = self.decide(&request).await?;
+            (decision, _) = self.decide(request).await?;
         }
         let (Decision { records, answer }, service) = (decision, self.clone());
         // The write goes on if the client leaves or the time is over, so that its outcome becomes known.
@@ -225,22 +238,28 @@ impl http::Service for Server {
             let line = format!("{} {}", request.method(), request.uri());
             requests.lock().unwrap_or_else(PoisonError::into_inner).push(line);
         }
-        match self.0.handle(session, request).await {
-            Ok(answer) => http::response(StatusCode::OK, MEDIA_TYPE, answer),
-            Err(error) => failure(&error),
-        }
+        let (request, deadline) = (&Arc::new(request), Instant::now() + STORE_TIMEOUT);
+        let login = self.0.log_in(session, request, deadline).await;
+        let (user, is_refused) = (login.clone().ok().flatten(), login.is_err());
+        let answer = Box::pin(async move {
+            let handled = match login {
+                Ok(_) => self.0.handle(request, deadline).await,
+                Err(error) => Err(error),
+            };
+            handled.map_or_else(
+                |error| error.response(),
+                |answer| http::response(StatusCode::OK, MEDIA_TYPE, answer),
+            )
+        });
+        let Some(middleware) = &self.0.middleware else { return answer.await };
+        middleware(Exchange { request, user, is_refused, answer }).await.unwrap_or_else(|| {
+            let mut none = Response::default();
+            none.extensions_mut().insert(CloseConnection);
+            none
+        })
     }
 
     fn refusal(&self, status: StatusCode, reason: &str) -> Response {
-        failure(&Code(status.as_u16().into()).because(reason))
+        Code(status.as_u16().into()).because(reason).response()
     }
-}
-
-fn failure(error: &ApiError) -> Response {
-    let status = StatusCode::from_u16(error.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = http::response(status, MEDIA_TYPE, error.body());
-    if status == StatusCode::UNAUTHORIZED {
-        response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"kr dev\""));
-    }
-    response
 }

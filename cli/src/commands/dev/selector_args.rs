@@ -50,6 +50,12 @@ pub struct SelectorArgs {
     /// Senders: applications, commands of kr, or the cluster's own nodes [default: client]
     #[arg(long, value_name = "SENDER", value_delimiter = ',', value_parser = source_parser(), help_heading = HEADING)]
     from: Vec<Source>,
+
+    /// Requests to the schema registry instead of the nodes: all, or by method and path, such as
+    /// --schema-registry='GET /schemas/*'
+    #[arg(long = "schema-registry", value_name = "REQUEST", value_parser = parse_request, help_heading = HEADING)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "*")]
+    registry_requests: Vec<String>,
 }
 
 const HEADING: &str = "Selection of requests";
@@ -78,8 +84,10 @@ impl SelectorArgs {
             users: self.users.iter().map(user).collect(),
             nodes: Vec::new(),
             from: self.from.clone(),
+            registry_requests: self.registry_requests.clone(),
         };
-        match selector.check() {
+        let has_both = !self.nodes.is_empty() && !self.registry_requests.is_empty();
+        match if has_both { Err(SelectorError::NotOfRegistry) } else { selector.check() } {
             // The trace shows logins. Fault rules refuse them in their own check.
             Ok(()) | Err(SelectorError::Login(_)) => Ok(selector),
             Err(error) => {
@@ -105,6 +113,27 @@ fn parse_name(text: &str) -> Result<String, String> {
         Err("the name is empty; use '*' for any name".to_owned())
     } else {
         Ok(text.to_owned())
+    }
+}
+
+/// Parses `METHOD PATH`, of which one may be missing, and returns it as a pattern for both.
+fn parse_request(text: &str) -> Result<String, String> {
+    let (method, path) = match text.split_once(' ') {
+        _ if text == "*" => return Ok(text.to_owned()),
+        _ if text.starts_with(['/', '*']) && !text.starts_with("* ") => ("*", text),
+        Some(parts) => parts,
+        None => (text, "*"),
+    };
+    let (method, path) = (method.to_ascii_uppercase(), path.trim());
+    let is_valid = ["*", "GET", "HEAD", "POST", "PUT", "DELETE"].contains(&method.as_str())
+        && path.starts_with(['/', '*'])
+        && !path.contains('?');
+    match is_valid {
+        true => Ok(format!("{method} {path}")),
+        false => {
+            Err("use a method, a path without a query, or both, such as 'POST /subjects/*/versions'"
+                .to_owned())
+        }
     }
 }
 

@@ -41,10 +41,13 @@ impl TraceText {
         let version = line.version.map(|version| format!(" v{version}")).unwrap_or_default();
         let api = format!("{}{version}", line.api.as_deref().unwrap_or("-"));
         let (width, time) = (self.client_width, TextStyle::Faint.paint(&time, self.is_coloured));
-        let mut text = format!(
-            "{time}  node {}  {client:width$}  {api:API_WIDTH$} {:>7.1} ms",
-            line.node, line.duration_ms
-        );
+        let node = if line.node == TraceLine::REGISTRY_NODE {
+            "-     ".to_owned()
+        } else {
+            format!("node {}", line.node)
+        };
+        let mut text =
+            format!("{time}  {node}  {client:width$}  {api:API_WIDTH$} {:>7.1} ms", line.duration_ms);
         let faults =
             line.faults.iter().filter(|fault| line.errors.iter().all(|error| error.rule != Some(fault.rule)));
         let faults: Vec<_> = faults.map(|fault| format!("[rule {}: {}]", fault.rule, fault.action)).collect();

@@ -27,6 +27,9 @@ impl Cluster {
     /// # Errors
     /// Fails if the rule can never fire, or if there are too many.
     pub async fn add_rule(&self, rule: FaultRule) -> Result<RuleStatus, RuleError> {
+        if !rule.selector.registry_requests.is_empty() && self.inner.registry.is_none() {
+            return Err(RuleError::NoRegistry);
+        }
         let added = self.inner.fault_rules.add(rule, now())?;
         self.log(Level::Info, &format!("fault rule {} added: {}", added.id, added.rule));
         self.ask(|reply| Command::Fault(FaultCommand::RulesChanged(reply))).await;

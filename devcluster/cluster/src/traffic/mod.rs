@@ -3,6 +3,7 @@
 //! It belongs to the cluster, so both outlive a node that is killed. The nodes call it on their own threads and must
 //! never wait for a reader. A request that does not fit into the queue of a trace is counted and dropped.
 
+pub(crate) mod registry;
 pub(crate) mod trace_stream;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use kr_node::{Api, Observation, ObservedDetail, RequestInfo, Selector, ServedRequest, Source, Subject};
 use kr_server::{Clock, RequestSink};
-use kr_traffic::{ClientList, ClientTable};
+use kr_traffic::{ClientList, ClientTable, TraceLine};
 use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
 use serde::{Deserialize, Serialize};
@@ -64,15 +65,19 @@ impl TraceOptions {
 }
 
 /// Request in the queue of a trace.
-pub(crate) struct QueuedRequest {
-    pub(crate) node: NodeId,
-    pub(crate) served: Arc<ServedRequest>,
-    pub(crate) ended: Mono,
+pub(crate) enum QueuedRequest {
+    /// Request to a node, which must not spend its time on the line.
+    OfNode { node: NodeId, served: Arc<ServedRequest>, ended: Mono },
+    /// Request to the schema registry.
+    OfRegistry(Box<TraceLine>),
 }
 
 impl QueuedRequest {
     pub(crate) fn bytes(&self) -> usize {
-        self.served.request_bytes + self.served.response_bytes()
+        match self {
+            Self::OfNode { served, .. } => served.request_bytes + served.response_bytes(),
+            Self::OfRegistry(line) => line.request_bytes + line.response_bytes,
+        }
     }
 }
 
@@ -186,6 +191,15 @@ impl Traffic {
             .store(traces.iter().any(|trace| trace.options.may_match_nodes()), Ordering::SeqCst);
     }
 
+    /// Passes a request of the schema registry to the traces for which `line` returns a line.
+    fn offer_line(&self, received: Mono, line: impl Fn(&TraceOptions) -> Option<TraceLine>) {
+        for trace in locked(&self.traces).iter().filter(|trace| received >= trace.started) {
+            if let Some(line) = line(&trace.options) {
+                trace.offer(QueuedRequest::OfRegistry(Box::new(line)));
+            }
+        }
+    }
+
     fn observe(&self, node: NodeId, observation: Observation, now: Now) {
         let served = match observation {
             Observation::Served(served) => served,
@@ -203,7 +217,7 @@ impl Traffic {
             let served: Arc<ServedRequest> = served.into();
             for trace in locked(&self.traces).iter() {
                 if served.received.mono >= trace.started && trace.options.matches(node, &served) {
-                    trace.offer(QueuedRequest { node, served: Arc::clone(&served), ended: now.mono });
+                    trace.offer(QueuedRequest::OfNode { node, served: Arc::clone(&served), ended: now.mono });
                 }
             }
         }

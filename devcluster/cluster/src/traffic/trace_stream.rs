@@ -54,7 +54,7 @@ pub(crate) async fn send(
         }
         let (is_last, bytes) = (batch.is_empty(), batch.iter().map(QueuedRequest::bytes).sum());
         // Converting is slow and may read files, so it must not run on the thread of the supervisor.
-        let lines = tokio::task::spawn_blocking(move || lines(&batch, with_messages)).await?;
+        let lines = tokio::task::spawn_blocking(move || lines(batch, with_messages)).await?;
         write.write_all(&lines).await?;
         subscription.backlog.bytes.fetch_sub(bytes, Ordering::Relaxed);
         match subscription.backlog.dropped.swap(0, Ordering::Relaxed) {
@@ -67,16 +67,16 @@ pub(crate) async fn send(
     }
 }
 
-fn lines(batch: &[QueuedRequest], with_messages: bool) -> Vec<u8> {
-    let event = |queued: &QueuedRequest| {
-        TraceEvent::Request(Box::new(TraceLine::new(
-            queued.node,
-            &queued.served,
-            queued.ended,
-            with_messages,
-        )))
+fn lines(batch: Vec<QueuedRequest>, with_messages: bool) -> Vec<u8> {
+    let event = |queued| {
+        TraceEvent::Request(match queued {
+            QueuedRequest::OfNode { node, served, ended } => {
+                Box::new(TraceLine::new(node, &served, ended, with_messages))
+            }
+            QueuedRequest::OfRegistry(line) => line,
+        })
     };
-    batch.iter().map(|queued| line(&event(queued))).collect::<Vec<_>>().concat()
+    batch.into_iter().map(|queued| line(&event(queued))).collect::<Vec<_>>().concat()
 }
 
 fn line(event: &TraceEvent) -> Vec<u8> {

@@ -28,6 +28,9 @@ impl Selector {
     /// # Errors
     /// Fails with the first API whose requests never match.
     pub fn check(&self) -> Result<(), SelectorError> {
+        if !self.registry_requests.is_empty() && self.needs_node() {
+            return Err(SelectorError::NotOfRegistry);
+        }
         self.apis.iter().try_for_each(|api| self.check_api(*api))
     }
 
@@ -63,7 +66,14 @@ impl FaultRule {
     /// Fails if an API never matches the selector or cannot return the error.
     pub fn check(&self) -> Result<(), RuleError> {
         self.selector.check()?;
-        let FaultAction::Error(ErrorName(code)) = self.action else { return Ok(()) };
+        let code = match (self.action, self.selector.registry_requests.is_empty()) {
+            (FaultAction::Error(ErrorName(code)), true) => code,
+            (FaultAction::RegistryError(code), true) => return Err(RuleError::OnlyForRegistry(code)),
+            (FaultAction::Error(_) | FaultAction::Throttle { .. }, false) => {
+                return Err(RuleError::NotForRegistry(self.action));
+            }
+            _ => return Ok(()),
+        };
         let has_error = |api: &Api| can_return(*api, code);
         if let Some(api) = self.selector.apis.iter().find(|api| !has_error(api)) {
             return Err(RuleError::NotReturned { api: *api, code });
@@ -105,6 +115,13 @@ impl RuleError {
                     None => "add --api to see the errors that an API can return".to_owned(),
                 }
             }
+            Self::NotForRegistry(_) => {
+                "use an HTTP status or one of its codes, such as --error 429 or --error 50001".to_owned()
+            }
+            Self::OnlyForRegistry(_) => {
+                "for an error of the schema registry, add --schema-registry".to_owned()
+            }
+            Self::NoRegistry => "run `kr dev down`, then `kr dev up --schema-registry`".to_owned(),
             Self::TooMany(_) => "remove some with `kr dev fault remove`".to_owned(),
             Self::Unknown(_) => "list the rules with `kr dev fault list`".to_owned(),
         })

@@ -45,7 +45,9 @@ impl Effects {
 
     /// Returns true if a rule has decided the outcome of the whole request.
     pub(crate) fn is_decided(&self) -> bool {
-        self.refusal.is_some() || self.ending().is_some()
+        self.refusal.is_some()
+            || self.ending().is_some()
+            || self.hits.iter().any(|hit| matches!(hit.action, FaultAction::RegistryError(_)))
     }
 
     /// Returns the ids of the rules that delay the response, with their delays.

@@ -33,6 +33,8 @@ pub struct FaultRule {
 pub enum FaultAction {
     /// Return this error for the selected items.
     Error(ErrorName),
+    /// Let the schema registry return this HTTP status, or this error code, which starts with the status.
+    RegistryError(u16),
     /// Do the work, and send the response later.
     Delay {
         /// Length of the delay.
@@ -88,6 +90,15 @@ pub enum RuleError {
     /// The rule names no API, and none that it selects can return its error.
     #[error("none of the selected requests can return {0}")]
     NeverReturned(ErrorCode),
+    /// The action is one of nodes, but the rule is for the schema registry.
+    #[error("the schema registry does not support {0}")]
+    NotForRegistry(FaultAction),
+    /// The error is one of the schema registry, but the rule is for nodes.
+    #[error("Kafka has no error {0}")]
+    OnlyForRegistry(u16),
+    /// The rule is for the schema registry, and the cluster has none.
+    #[error("the cluster has no schema registry")]
+    NoRegistry,
     /// The cluster has the maximum number of active rules.
     #[error("the cluster already has {0} active fault rules")]
     TooMany(usize),
@@ -107,7 +118,7 @@ impl FaultAction {
     /// Returns the name of the kind of action.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Error(_) => "error",
+            Self::Error(_) | Self::RegistryError(_) => "error",
             Self::Delay { .. } => "delay",
             Self::Throttle { .. } => "throttle",
             Self::Silence => "silence",
@@ -122,6 +133,7 @@ impl fmt::Display for FaultAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Error(error) => write!(f, "--error {error}"),
+            Self::RegistryError(code) => write!(f, "--error {code}"),
             Self::Delay { ms } => write!(f, "--delay {}", exact_duration(*ms)),
             Self::Throttle { ms } => write!(f, "--throttle {}", exact_duration(*ms)),
             Self::Silence => f.write_str("--silence"),

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::effects::{Effects, Hit, ItemKey};
 use super::errors::{ErrorName, Injectable, Scope, placement};
 use super::rule::{Chance, FaultAction, FaultRule, RuleError};
-use crate::selection::{RequestInfo, Subject};
+use crate::selection::{RegistryRequest, RequestInfo, Subject};
 
 /// Maximum number of rules. At the limit, a new rule replaces the oldest one that no longer fires.
 const MAX_RULES: usize = 500;
@@ -136,7 +136,8 @@ impl FaultRules {
         list.entries.extract_if(.., |entry| is_selected(entry.id)).map(|entry| entry.status(now)).collect()
     }
 
-    pub(crate) fn contains(&self, id: u64) -> bool {
+    /// Returns true if a rule is not removed.
+    pub fn contains(&self, id: u64) -> bool {
         self.lock().contains(id)
     }
 
@@ -165,6 +166,24 @@ impl FaultRules {
         // Stored under the lock, so that it cannot overwrite the value of a later `add`.
         self.shared.has_active.store(has_active, Ordering::Release);
         effects
+    }
+
+    /// Fires the rules for a request to the schema registry, and returns their ids and actions. Only rules that name the
+    /// registry apply.
+    pub fn fire_for_registry(&self, request: &RegistryRequest<'_>, now: Mono) -> Vec<(u64, FaultAction)> {
+        let mut effects = Effects::default();
+        for entry in self.lock().entries.iter_mut().filter(|entry| entry.state(now) == RuleState::Active) {
+            let selector = &entry.rule.selector;
+            if !selector.registry_requests.is_empty() && selector.matches_registry(request) {
+                entry.fire(&[], &[Subject::default()], &mut effects);
+            }
+        }
+        effects.hits.iter().map(|hit| (hit.rule, hit.action)).collect()
+    }
+
+    /// Returns true if a rule is not removed, and its duration has not passed.
+    pub fn lasts(&self, id: u64, now: Mono) -> bool {
+        self.lock().entries.iter().any(|entry| entry.id == id && entry.until.is_none_or(|until| now < until))
     }
 
     fn lock(&self) -> MutexGuard<'_, RuleList> {
@@ -207,9 +226,10 @@ impl RuleEntry {
         let is_untouched = !effects.is_decided() && effects.errors.is_empty();
         let fires = match self.rule.action {
             FaultAction::Delay { .. } | FaultAction::Throttle { .. } => self.draw(),
-            FaultAction::Silence | FaultAction::CloseBefore | FaultAction::CloseAfter => {
-                is_untouched && self.draw()
-            }
+            FaultAction::Silence
+            | FaultAction::CloseBefore
+            | FaultAction::CloseAfter
+            | FaultAction::RegistryError(_) => is_untouched && self.draw(),
             FaultAction::Error(ErrorName(code)) => match placement(errors, code) {
                 Some((Scope::Request, _)) if is_untouched => {
                     effects.refusal = self.draw().then_some(code);

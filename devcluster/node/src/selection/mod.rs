@@ -8,7 +8,7 @@ mod request;
 mod selector;
 
 pub use api::Api;
-pub use request::{RequestInfo, Source, Subject};
+pub use request::{RegistryRequest, RequestInfo, Source, Subject};
 pub use selector::{Selector, SelectorError};
 
 pub(crate) use request::NODE_SOFTWARE;

@@ -66,6 +66,24 @@ impl RequestInfo<'_> {
     }
 }
 
+/// HTTP request to the schema registry of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RegistryRequest<'a> {
+    /// Method and decoded path without the query, such as `GET /subjects`.
+    pub line: &'a str,
+    /// First product in the header `User-Agent`, without its version. It takes the place of the client id.
+    pub client_id: &'a str,
+    /// Name of the user that has logged in with a password.
+    pub user: Option<&'a str>,
+}
+
+impl RegistryRequest<'_> {
+    /// Returns the kind of sender.
+    pub(super) fn source(&self) -> Source {
+        if self.client_id == KR { Source::Kr } else { Source::Client }
+    }
+}
+
 /// Resource that a request names, with those that it belongs to: an OffsetCommit has one subject per partition, each
 /// with the topic and the group. A request that names nothing has one empty subject.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

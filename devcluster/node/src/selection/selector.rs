@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::api::Api;
-use super::request::{RequestInfo, Source, Subject};
+use super::request::{RegistryRequest, RequestInfo, Source, Subject};
 
 /// Conditions that select requests. A request must match one value of every list that is not empty. In names, `*`
 /// stands for any text.
@@ -32,6 +32,9 @@ pub struct Selector {
     pub nodes: Vec<i32>,
     /// Kinds of senders. If empty: clients, and those parts of `kr` whose exact client id is in `client_ids`.
     pub from: Vec<Source>,
+    /// Requests to the schema registry, such as `POST /subjects/*/versions`. If there is one, no request to a node matches.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub registry_requests: Vec<String>,
 }
 
 /// Reason why a selector can never match.
@@ -51,6 +54,9 @@ pub enum SelectorError {
     /// The login handles the API before requests are selected.
     #[error("{0} requests belong to the login and cannot be selected")]
     Login(Api),
+    /// The selector is for the schema registry, but has a condition that only requests to nodes can meet.
+    #[error("requests to the schema registry have no API, node, topic, partition, group or transactional id")]
+    NotOfRegistry,
 }
 
 impl SelectorError {
@@ -61,6 +67,10 @@ impl SelectorError {
                 Some("select them with --client-id or --user, or leave out the API".to_owned())
             }
             Self::BetweenNodes(_) => Some("add --from node".to_owned()),
+            Self::NotOfRegistry => Some(
+                "select them by method and path, such as --schema-registry='POST /subjects/orders-*'"
+                    .to_owned(),
+            ),
             Self::Login(_) => None,
         }
     }
@@ -69,17 +79,39 @@ impl SelectorError {
 impl Selector {
     /// Returns true if the API, sender and receiver of a request match.
     pub fn matches_request(&self, request: &RequestInfo<'_>) -> bool {
-        let is_named =
-            || request.has_own_client_id() && self.client_ids.iter().any(|id| id == request.client_id);
-        let has_source = match self.from.as_slice() {
-            [] => request.source == Source::Client || is_named(),
-            sources => sources.contains(&request.source),
-        };
-        has_source
+        self.registry_requests.is_empty()
+            && self.has_source(request.source, request.has_own_client_id().then_some(request.client_id))
             && (self.apis.is_empty() || self.apis.iter().any(|api| api.key() == request.api_key))
             && has_number(&self.nodes, Some(request.node))
             && has_name(&self.client_ids, Some(request.client_id))
             && has_name(&self.users, Some(request.user))
+    }
+
+    /// Returns true if a request to the schema registry matches.
+    pub fn matches_registry(&self, request: &RegistryRequest<'_>) -> bool {
+        !self.needs_node()
+            && self.has_source(request.source(), Some(request.client_id))
+            && has_name(&self.registry_requests, Some(request.line))
+            && has_name(&self.client_ids, Some(request.client_id))
+            && has_name(&self.users, Some(request.user.unwrap_or("ANONYMOUS")))
+    }
+
+    /// Returns true if there is a condition that only requests to nodes can meet.
+    pub(crate) fn needs_node(&self) -> bool {
+        let has_no_names =
+            [&self.topics, &self.groups, &self.transactional_ids].iter().all(|names| names.is_empty());
+        !(has_no_names && self.apis.is_empty() && self.partitions.is_empty() && self.nodes.is_empty())
+    }
+
+    /// Returns true if the kind of sender matches. `own_client_id` is the client id of a part of `kr`.
+    fn has_source(&self, source: Source, own_client_id: Option<&str>) -> bool {
+        match self.from.as_slice() {
+            [] => {
+                source == Source::Client
+                    || self.client_ids.iter().any(|id| Some(id.as_str()) == own_client_id)
+            }
+            sources => sources.contains(&source),
+        }
     }
 
     /// Returns true if a subject matches. A request is selected if it matches and so does one of its subjects.
@@ -110,7 +142,12 @@ impl fmt::Display for Selector {
         fn each(option: &str, names: &[String]) -> Vec<String> {
             names.iter().map(|name| shell::option(option, name)).collect()
         }
+        let registry = |request: &String| match request.as_str() {
+            "*" => "--schema-registry".to_owned(),
+            request => format!("--schema-registry={}", shell::operand(request)),
+        };
         let options = [
+            self.registry_requests.iter().map(registry).collect(),
             list("--api", &self.apis),
             each("--topic", &self.topics),
             list("--partition", &self.partitions),
@@ -172,6 +209,17 @@ mod tests {
         assert_eq!(matched(&["kr", "1"], &[]), [false, true, false]);
         assert_eq!(matched(&[], &[Source::Client, Source::Kr]), [true, true, false]);
         assert_eq!(matched(&[], &[Source::Node]), [false, false, true]);
+    }
+
+    #[test]
+    fn registry_is_selected_by_method_and_path_and_never_with_a_condition_for_nodes() {
+        let request = RegistryRequest { line: "GET /schemas/ids/1", client_id: "curl", user: None };
+        let reads = Selector { registry_requests: names(&["GET /schemas/*"]), ..Selector::default() };
+        assert!(reads.matches_registry(&request) && !reads.matches_request(&REQUEST));
+        assert!(!reads.matches_registry(&RegistryRequest { line: "GET /subjects", ..request }));
+        assert!(!reads.matches_registry(&RegistryRequest { client_id: "kr", ..request }));
+        assert!(!Selector { topics: names(&["*"]), ..Selector::default() }.matches_registry(&request));
+        assert_eq!(reads.to_string(), "--schema-registry='GET /schemas/*'");
     }
 
     #[test]

@@ -25,7 +25,7 @@ use self::redacted::Redactor;
 pub struct TraceLine {
     /// Time at which the node received the request, in milliseconds since 1970.
     pub timestamp_ms: i64,
-    /// Id of the node.
+    /// Id of the node, or [`TraceLine::REGISTRY_NODE`].
     pub node: i32,
     /// `client.id`
     pub client_id: Option<String>,
@@ -86,6 +86,9 @@ pub struct TraceFault {
 }
 
 impl TraceLine {
+    /// Value of `node` for a request to the schema registry.
+    pub const REGISTRY_NODE: i32 = -1;
+
     /// Describes a request that ended at `ended`. The messages are included only `with_messages`. May read records from
     /// the files of a log.
     pub fn new(node: NodeId, served: &ServedRequest, ended: Mono, with_messages: bool) -> Self {

@@ -20,7 +20,8 @@ Examples:
   kr dev fault add --api Produce --topic orders --partition 0 --error NOT_ENOUGH_REPLICAS --times 3
   kr dev fault add --node @leader:orders-0 --delay 2s --for 1m
   kr dev fault add --api OffsetCommit --group billing --error NOT_COORDINATOR --chance 20% --seed 7
-  kr dev fault add --client-id 'billing-*' --api Fetch --throttle 500ms";
+  kr dev fault add --client-id 'billing-*' --api Fetch --throttle 500ms
+  kr dev fault add --schema-registry='GET /schemas/*' --error 503 --times 2";
 
 const ACTION: &str = "Action (one is required)";
 const LIMITS: &str = "Limits";
@@ -36,10 +37,10 @@ pub struct AddRuleArgs {
     selector: SelectorArgs,
 
     /// Fail the selected items with this error, such as NOT_LEADER_OR_FOLLOWER. With REQUEST_TIMED_OUT and
-    /// NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written
+    /// NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written. For the schema registry, an HTTP status or error code
     #[arg(long, value_name = "ERROR", value_parser = parse_error, allow_negative_numbers = true)]
     #[arg(group = "action", help_heading = ACTION)]
-    error: Option<ErrorName>,
+    error: Option<FaultAction>,
 
     /// Do the work, and send the response this much later
     #[arg(long, value_name = "DURATION", value_parser = parse_with_unit, group = "action", help_heading = ACTION)]
@@ -94,7 +95,7 @@ enum CloseTime {
 impl AddRuleArgs {
     fn rule(&self, selector: Selector) -> FaultRule {
         let action = match (self.error, self.delay, self.throttle, self.close) {
-            (Some(error), ..) => FaultAction::Error(error),
+            (Some(error), ..) => error,
             (_, Some(delay), ..) => FaultAction::Delay { ms: millis(delay) },
             (_, _, Some(time), _) => FaultAction::Throttle { ms: millis(time) },
             (.., Some(CloseTime::Before)) => FaultAction::CloseBefore,
@@ -127,11 +128,16 @@ fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
-fn parse_error(text: &str) -> Result<ErrorName, String> {
-    ErrorName::find(text).ok_or_else(|| match nearest(text, ErrorCode::all().map(ErrorCode::name)) {
-        Some(name) => format!("Kafka has no such error; did you mean {name}?"),
-        None => {
-            "Kafka has no such error; use a name such as NOT_LEADER_OR_FOLLOWER, or its number".to_owned()
+fn parse_error(text: &str) -> Result<FaultAction, String> {
+    if let Ok(code @ (400..=599 | 40_000..=59_999)) = text.parse() {
+        return Ok(FaultAction::RegistryError(code));
+    }
+    ErrorName::find(text).map(FaultAction::Error).ok_or_else(|| {
+        match nearest(text, ErrorCode::all().map(ErrorCode::name)) {
+            Some(name) => format!("Kafka has no such error; did you mean {name}?"),
+            None => {
+                "Kafka has no such error; use a name such as NOT_LEADER_OR_FOLLOWER, or its number".to_owned()
+            }
         }
     })
 }

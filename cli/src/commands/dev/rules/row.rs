@@ -1,6 +1,6 @@
 //! Fault rule in the output of all verbs of `kr dev fault`.
 
-use kr_devcluster::{ErrorName, FaultAction, RuleState, RuleStatus, Selector};
+use kr_devcluster::{FaultAction, RuleState, RuleStatus, Selector};
 
 use crate::commands::prelude::*;
 
@@ -16,8 +16,8 @@ pub(super) struct FaultRuleRow {
     selector: Selector,
     /// `error`, `delay`, `throttle`, `silence`, `close-before` or `close-after`.
     action: &'static str,
-    /// Name of the injected error.
-    error: Option<ErrorName>,
+    /// Name of the injected error, or its number for the schema registry.
+    error: Option<String>,
     /// Length of the delay or the throttle time.
     time_ms: Option<u64>,
     /// Maximum number of hits.
@@ -37,7 +37,8 @@ pub(super) struct FaultRuleRow {
 impl From<RuleStatus> for FaultRuleRow {
     fn from(RuleStatus { id, rule, hits, state, ends_in_ms }: RuleStatus) -> Self {
         let (error, time_ms) = match rule.action {
-            FaultAction::Error(error) => (Some(error), None),
+            FaultAction::Error(error) => (Some(error.to_string()), None),
+            FaultAction::RegistryError(code) => (Some(code.to_string()), None),
             FaultAction::Delay { ms } | FaultAction::Throttle { ms } => (None, Some(ms)),
             FaultAction::Silence | FaultAction::CloseBefore | FaultAction::CloseAfter => (None, None),
         };

@@ -1,0 +1,192 @@
+//! Applies the fault rules to the requests of the schema registry, and passes them to the traces.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_node::{FaultAction, FaultRules, Level, RegistryRequest, RequestOutcome};
+use kr_registry_server::http::{Request, Response};
+use kr_registry_server::{Exchange, Middleware, error_response};
+use kr_server::Clock;
+use kr_traffic::{RequestError, TraceFault, TraceLine};
+use kr_wire::time::Now;
+use serde_json::{Value, json};
+
+use super::Traffic;
+use crate::logs;
+
+/// Pause between two checks whether a rule still holds a request.
+const RULE_POLL: Duration = Duration::from_millis(20);
+
+/// Maximum size of a body that a line of a trace contains.
+const BODY_MAX_BYTES: usize = 1 << 20;
+
+/// Parts of the cluster that see the requests of the registry.
+pub(crate) struct RegistryTraffic {
+    pub(crate) rules: FaultRules,
+    pub(crate) traffic: Arc<Traffic>,
+    /// Directory of the logs.
+    pub(crate) logs: PathBuf,
+}
+
+impl RegistryTraffic {
+    pub(crate) fn into_middleware(self) -> Middleware {
+        let shared = Arc::new(self);
+        Box::new(move |exchange| Box::pin(Arc::clone(&shared).serve(exchange)))
+    }
+
+    async fn serve(self: Arc<Self>, exchange: Exchange<'_>) -> Option<Response> {
+        let mut open = OpenRequest::new(&exchange, &self.traffic);
+        if !exchange.is_refused {
+            open.hits = self.rules.fire_for_registry(&open.selected(), open.received.mono);
+        }
+        for (rule, action) in &open.hits {
+            let message = format!("fault rule {rule} ({action}) hits {:?} of {}", open.line, open.address);
+            logs::sink(&self.logs, logs::SUPERVISOR)(Level::Info, &message);
+        }
+        let ending =
+            open.hits.iter().copied().find(|(_, action)| !matches!(action, FaultAction::Delay { .. }));
+        let response = match ending {
+            Some((_, FaultAction::RegistryError(code))) => {
+                Some(error_response(code, "Error injected by a fault rule"))
+            }
+            Some((_, FaultAction::CloseBefore)) => None,
+            Some((rule, FaultAction::Silence)) => {
+                open.outcome = RequestOutcome::Silenced;
+                wait_while(|| self.rules.lasts(rule, Clock::now().mono)).await;
+                return None;
+            }
+            // The only other action that the registry supports closes the connection after the work.
+            _ => Some(exchange.answer.await).filter(|_| ending.is_none()),
+        };
+        for (rule, action) in &open.hits {
+            if let FaultAction::Delay { ms } = action {
+                let removed = wait_while(|| self.rules.contains(*rule));
+                let _ = tokio::time::timeout(Duration::from_millis(*ms), removed).await;
+            }
+        }
+        open.outcome =
+            if response.is_some() { RequestOutcome::Answered } else { RequestOutcome::ClosedByNode };
+        open.response =
+            response.as_ref().map(|response| (response.status().as_u16(), response.body().clone()));
+        response
+    }
+}
+
+async fn wait_while(holds: impl Fn() -> bool) {
+    while holds() {
+        tokio::time::sleep(RULE_POLL).await;
+    }
+}
+
+/// Request that has not ended. Dropping it reports it, so the trace also shows a client that has left.
+struct OpenRequest<'a> {
+    traffic: &'a Traffic,
+    request: &'a Request,
+    line: String,
+    client_id: Option<String>,
+    user: Option<String>,
+    address: String,
+    received: Now,
+    hits: Vec<(u64, FaultAction)>,
+    outcome: RequestOutcome,
+    /// Status and body.
+    response: Option<(u16, String)>,
+}
+
+impl<'a> OpenRequest<'a> {
+    fn new(exchange: &Exchange<'a>, traffic: &'a Traffic) -> Self {
+        Self {
+            traffic,
+            request: exchange.request,
+            line: exchange.line(),
+            client_id: exchange.software().map(str::to_owned),
+            user: exchange.user.clone(),
+            address: exchange.address().to_string(),
+            received: Clock::now(),
+            hits: Vec::new(),
+            outcome: RequestOutcome::ClosedByClient,
+            response: None,
+        }
+    }
+
+    fn selected(&self) -> RegistryRequest<'_> {
+        let client_id = self.client_id.as_deref().unwrap_or_default();
+        RegistryRequest { line: &self.line, client_id, user: self.user.as_deref() }
+    }
+
+    /// Describes the request. Its headers are left out, because they have the credentials.
+    fn trace_line(&self, with_messages: bool) -> TraceLine {
+        let (request, response) = (self.request, self.response.as_ref());
+        let answer = response.map(|(_, text)| body(text.as_bytes())).unwrap_or_default();
+        let mut summary = self.line.clone();
+        summary.extend(request.uri().query().map(|query| format!("?{query}")));
+        summary.extend(response.map(|(status, _)| format!(" -> {status}")));
+        summary.extend(
+            ["id", "version"].iter().filter_map(|name| Some(format!(", {name} {}", answer[name].as_i64()?))),
+        );
+        let error = |(status, _): &(u16, String)| RequestError {
+            name: format!("HTTP_{status}"),
+            code: i16::try_from(*status).unwrap_or_default(),
+            item: None,
+            message: answer["message"]
+                .as_str()
+                .map(|text| format!("{text} (error {})", answer["error_code"])),
+            rule: self
+                .hits
+                .iter()
+                .find(|(_, action)| matches!(action, FaultAction::RegistryError(_)))
+                .map(|hit| hit.0),
+        };
+        let sent = || {
+            let (method, uri) = (request.method().as_str(), request.uri());
+            json!({ "method": method, "path": uri.path(), "query": uri.query(), "body": body(request.body()) })
+        };
+        let received =
+            response.filter(|_| with_messages).map(|(status, _)| json!({ "status": status, "body": answer }));
+        TraceLine {
+            timestamp_ms: self.received.wall_ms,
+            node: TraceLine::REGISTRY_NODE,
+            client_id: self.client_id.clone(),
+            user: self.user.clone(),
+            address: self.address.clone(),
+            api: Some("SchemaRegistry".to_owned()),
+            version: None,
+            correlation_id: None,
+            summary,
+            outcome: self.outcome,
+            reason: None,
+            errors: response.filter(|(status, _)| *status >= 400).map(error).into_iter().collect(),
+            faults: self
+                .hits
+                .iter()
+                .map(|(rule, action)| TraceFault { rule: *rule, action: action.to_string() })
+                .collect(),
+            duration_ms: (Clock::now().mono - self.received.mono).as_micros() as f64 / 1000.0,
+            request_bytes: request.body().len(),
+            response_bytes: response.map_or(0, |(_, text)| text.len()),
+            request: if with_messages { sent() } else { Value::Null },
+            response: received.unwrap_or_default(),
+        }
+    }
+}
+
+impl Drop for OpenRequest<'_> {
+    fn drop(&mut self) {
+        let is_plain =
+            self.hits.is_empty() && self.response.as_ref().is_some_and(|(status, _)| *status < 400);
+        self.traffic.offer_line(self.received.mono, |options| {
+            let is_shown =
+                !(options.only_errors && is_plain) && options.selector.matches_registry(&self.selected());
+            is_shown.then(|| self.trace_line(options.with_messages))
+        });
+    }
+}
+
+/// Returns a body as JSON, or as text if it is not JSON. Returns null if it is empty or too large.
+fn body(bytes: &[u8]) -> Value {
+    if bytes.is_empty() || bytes.len() > BODY_MAX_BYTES {
+        return Value::Null;
+    }
+    serde_json::from_slice(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
+}
