@@ -4,6 +4,7 @@
 mod events;
 mod messages;
 pub(crate) mod open_change;
+mod optional_registry;
 pub mod program;
 mod quota_warning;
 
@@ -430,6 +431,11 @@ impl Context {
         self.print_incomplete();
         self.last_incomplete = self.incomplete.drain(..).map(|(gap, _)| gap).collect();
         self.other_clients.clear();
+    }
+
+    /// Notes a gap in the result, to print it later.
+    pub fn note_incomplete(&mut self, gap: Incomplete) {
+        self.incomplete.push((gap, false));
     }
 
     /// Takes the gaps that the clients have noted, to print them later.

@@ -41,7 +41,7 @@ pub(super) fn request_names(
 async fn list(listing: Listing, options: &Options) -> Option<Vec<String>> {
     let client = async || Client::connect(options.clone()).await.ok();
     Some(match listing {
-        Listing::Subjects => Registry::new(options).ok()??.subjects(Deleted::Hidden).await.ok()?,
+        Listing::Subjects => Registry::new(options).ok()??.subjects(Deleted::Hidden).await.ok()?.items,
         Listing::Topics => {
             client().await?.list_topics().await.ok()?.into_iter().map(|topic| topic.name).collect()
         }

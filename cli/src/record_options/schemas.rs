@@ -1,16 +1,26 @@
-//! Options of `kr consume` and `kr produce` that name the schemas of keys and values.
+//! Options that name the schemas of keys and values, and the decoder that they select.
 
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, ValueHint};
-use kr_records::schemas::{NamedSchema, RecordField, SchemaChoice, SchemaName};
-use kr_schema::JsonStyle;
+use kr_records::schemas::{DecoderOptions, FixedSchema, NamedSchema, RecordField, SchemaChoice, SchemaName};
+use kr_schema::{JsonStyle, Message};
+use kr_text::causes::with_causes;
 
 use crate::context::Context;
 use crate::error::CliError;
 
 /// Heading of these options in the help.
 pub const HEADING: &str = "Schemas";
+
+/// Choice between decoded and stored records.
+#[derive(Clone, Copy, Debug)]
+pub struct DecodeFlags {
+    /// True with `--decode`.
+    pub decode: bool,
+    /// True with `--raw`.
+    pub raw: bool,
+}
 
 /// Schemas of keys and values.
 #[derive(Debug, Default, Args)]
@@ -93,6 +103,48 @@ impl RecordSchemaArgs {
         }
     }
 
+    /// Returns the options of a decoder. Scripts get the stored bytes unless they ask for decoding. For people, a
+    /// configured registry is enough.
+    pub async fn decoder_options(
+        &self,
+        flags: DecodeFlags,
+        is_for_people: bool,
+        context: &mut Context,
+    ) -> Result<DecoderOptions, CliError> {
+        self.check(false)?;
+        let is_requested = flags.decode || self.names_schema() || self.has_style();
+        let registry = if self.names_schema() {
+            context.registry()?
+        } else if is_requested {
+            let hint = "or name a local schema with --value-schema FILE";
+            Some(context.required_registry().map_err(|error| error.hint(hint))?)
+        } else if is_for_people && !flags.raw {
+            context.registry().unwrap_or_else(|error| {
+                context.warn(&format!("warning: records are not decoded: {}", with_causes(&error)));
+                None
+            })
+        } else {
+            None
+        };
+        let mut options = DecoderOptions {
+            registry,
+            style: self.style(),
+            expects_schemas: flags.decode,
+            ..DecoderOptions::default()
+        };
+        for field in RecordField::BOTH {
+            let schema = match self.load(field, context).await? {
+                Some(SchemaChoice::File(file)) => file.schema,
+                Some(SchemaChoice::Registered(named)) => named.schema,
+                _ => continue,
+            };
+            let message = self.message(field).map_or(Ok(Message::default()), |name| schema.message(name));
+            let message = message.map_err(|error| CliError::usage(format!("--{field}-message: {error}")))?;
+            options.fixed[field] = Some(FixedSchema { schema, message });
+        }
+        Ok(options)
+    }
+
     /// Loads the schema that is named for a field.
     pub async fn load(
         &self,
@@ -105,7 +157,7 @@ impl RecordSchemaArgs {
                 SchemaChoice::File(kr_registry::files::load(path, &self.includes)?)
             }
             Some(SchemaName::Id(id)) => {
-                SchemaChoice::Registered(NamedSchema::of_id(&context.required_registry()?, *id).await?)
+                SchemaChoice::Registered(NamedSchema::of_id(&context.required_registry()?, *id, None).await?)
             }
             Some(SchemaName::Subject(subject, version)) => {
                 let registry = context.required_registry()?;

@@ -91,3 +91,45 @@ fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
     assert_eq!(user.fails(&["dev", "clients", "--check", "--reset"]).0, 3);
     assert_eq!(user.item(&["dev", "clients", "--check"]), Value::Null);
 }
+
+#[test]
+fn fault_rules_and_the_trace_cover_the_schema_registry() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--secure", "plain", "--schema-registry"]);
+    let trace = start_trace(&user, &["--errors", "--schema-registry", "-o", "json"]);
+    let app = |words: &[&str]| user.kr(&[&["schema"], words, &APP[..]].concat());
+    let add = |words: &[&str]| user.done(&[&["dev", "fault", "add", "--once"], words].concat());
+
+    add(&["--schema-registry=GET /subjects", "--error", "40301"]);
+    user.done(&["schema", "list"]);
+    assert!(text(&app(&["list"]).stderr).contains("403 Forbidden"));
+    assert!(app(&["list"]).status.success());
+
+    // The client repeats the request, which has already taken effect.
+    add(&["--schema-registry=put", "--close", "after"]);
+    assert!(app(&["compatibility", "set", "a", "FULL", "--yes"]).status.success());
+    add(&["--schema-registry=DELETE", "--close", "before"]);
+    assert!(!app(&["compatibility", "unset", "a", "--yes"]).status.success());
+    assert_eq!(user.item(&["schema", "compatibility", "get", "a"])["level"], "FULL");
+    user.done(&["dev", "fault", "wait", "--timeout", "0"]);
+
+    let output = stop_trace(trace);
+    let lines = output.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
+    let hit = lines
+        .filter(|line| line["faults"] != json!([]))
+        .map(|line| json!([line["summary"], line["outcome"]]));
+    let expected = json!([
+        ["GET /subjects -> 403", "answered"],
+        ["PUT /config/a", "closed-by-node"],
+        ["DELETE /config/a", "closed-by-node"]
+    ]);
+    assert_eq!(hit.collect::<Value>(), expected);
+    assert!(!output.contains("Basic"), "{output}");
+    for wrong in [
+        &["--error", "503"][..],
+        &["--schema-registry", "--throttle", "1s"],
+        &["--schema-registry", "--node", "1", "--silence"],
+    ] {
+        assert_eq!(user.fails(&[&["dev", "fault", "add"], wrong].concat()).0, 2, "{wrong:?}");
+    }
+}

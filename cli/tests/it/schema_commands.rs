@@ -97,13 +97,16 @@ fn list_and_show_find_subjects_versions_and_ids() {
 }
 
 #[test]
-fn many_subjects_are_listed_with_two_requests() {
+fn many_subjects_are_listed_without_a_request_for_each() {
     let project = Project::new();
     for index in 0..50 {
         project.registry.register(&format!("a/b {index}"), Format::Json, "{}", &[]);
     }
     assert_eq!(project.items("schema list").as_array().unwrap().len(), 51);
-    assert_eq!(project.registry.requests().len(), 2);
+    assert_eq!(
+        project.registry.requests(),
+        ["GET /subjects", "GET /subjects?offset=51", "GET /schemas?latestOnly=true"]
+    );
 }
 
 #[test]
@@ -184,6 +187,48 @@ fn register_adds_imports_first_and_can_be_repeated_and_undone() {
     );
     project.expect("undo apply last --yes", 0, "soft-deleted");
     assert_eq!(project.versions(), UNCHANGED);
+}
+
+#[test]
+fn register_uploads_only_files_below_the_offered_directories() {
+    let project = Project::new();
+    project.write("private/settings.json", "{}");
+    project.write("project/order.json", "{}");
+    let home = project.home.path();
+    std::os::unix::fs::symlink(home.join("private/settings.json"), home.join("project/link.json")).unwrap();
+    let absolute = home.join("private/settings.json").display().to_string();
+    for name in [&absolute, "../private/settings.json", "link.json", "private/settings.json"] {
+        project.write("project/order.json", json!({ "properties": { "a": { "$ref": name } } }).to_string());
+        let ran = project.run("schema register s ~/project/order.json");
+        assert!(
+            ran.code != 0 && ran.stderr.contains("~/private/settings.json is not below"),
+            "{}",
+            ran.page()
+        );
+    }
+    assert_eq!(project.versions(), UNCHANGED);
+    project.expect("schema check s ~/project/order.json", 0, "is valid");
+    project.expect("schema register s ~/project/order.json -I ~/private", 0, "registered");
+}
+
+#[test]
+fn schema_can_be_a_file_in_show_and_standard_input_in_check() {
+    let project = Project::new();
+    project.write("order.avsc", order(ID));
+    assert_eq!(project.items("schema show ~/order.avsc")[0]["schema"], order(ID));
+    let file = project.home.path().join("order.avsc").display().to_string();
+    let ran = run_in(super::consume_produce::stdin(&order("")), &["schema", "check", "-", &file]);
+    assert!(ran.code == 3 && ran.stdout.contains("compatible with standard input"), "{}", ran.page());
+}
+
+#[test]
+fn context_doctor_tests_each_server_of_the_registry() {
+    let project = Project::new();
+    let ran = project
+        .run(&format!("context doctor -o json --schema-registry-url {0},{0}/wrong", project.registry.url()));
+    let items = serde_json::from_str::<Value>(&ran.stdout).unwrap()["items"].take();
+    assert_eq!((&items[1]["address"], &items[1]["steps"][0]["ok"]), (&json!("URL"), &json!(true)));
+    assert!(items[2]["findings"][0].as_str().unwrap().contains("URL/wrong answered 404"), "{items}");
 }
 
 #[test]

@@ -9,8 +9,9 @@ use std::time::Duration;
 use kr_client::RecordRef;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::{LogMarks, OpenBatch};
-use kr_schema::SchemaId;
+use kr_text::count::counted;
 use kr_wire::ids::Offset;
+use serde_json::Value;
 
 use crate::decode;
 use crate::filter::Filter;
@@ -18,7 +19,7 @@ use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::latest::LatestOffsets;
 use crate::rate::RateLimiter;
-use crate::schemas::{DecodedRecord, Fields, RecordDecoder, RecordField};
+use crate::schemas::{DecodedRecord, Fields, MissingSchema, RecordDecoder, RecordField};
 
 /// Buffer size at which the caller must write the text.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -47,11 +48,41 @@ impl RecordLayout {
     }
 }
 
+/// Key of `--key`.
+#[derive(Debug)]
+pub struct WantedKey {
+    text: String,
+    /// The key if it is a JSON object or array, whose layout and order of fields do not count.
+    structure: Option<Value>,
+}
+
+impl WantedKey {
+    /// Creates the key that the user has typed.
+    pub fn new(text: String) -> Self {
+        let structure =
+            serde_json::from_str(&text).ok().filter(|json: &Value| json.is_object() || json.is_array());
+        Self { text, structure }
+    }
+
+    /// Returns true if a record has this key as it is stored, or as it is decoded.
+    fn matches(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
+        let is_equal = |json: &[u8]| match &self.structure {
+            _ if json == self.text.as_bytes() => true,
+            Some(wanted) => serde_json::from_slice::<Value>(json).is_ok_and(|found| found == *wanted),
+            None => {
+                json.starts_with(b"\"")
+                    && serde_json::from_slice::<String>(json).is_ok_and(|text| text == self.text)
+            }
+        };
+        record.key == Some(self.text.as_bytes()) || decoded.key.json().is_some_and(is_equal)
+    }
+}
+
 /// Options that select the records to print. The default selects all.
 #[derive(Debug, Default)]
 pub struct RecordSelection {
     /// Key that records must have.
-    pub key: Option<String>,
+    pub key: Option<WantedKey>,
     /// Filter of `--where`.
     pub filter: Option<Filter>,
     /// Maximum number of records.
@@ -68,15 +99,7 @@ impl RecordSelection {
 
     /// Returns true if the record matches key and filter, or might if it could be decoded.
     fn matches(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
-        let is_key = |key: &String| {
-            let is_text = |json: &[u8]| serde_json::from_slice::<String>(json).is_ok_and(|text| text == *key);
-            let is_decoded_key =
-                |json: &[u8]| json == key.as_bytes() || (json.starts_with(b"\"") && is_text(json));
-            record.key == Some(key.as_bytes())
-                || decoded.key.failure().is_some()
-                || decoded.key.json().is_some_and(is_decoded_key)
-        };
-        self.key.as_ref().is_none_or(is_key)
+        self.key.as_ref().is_none_or(|key| decoded.key.failure().is_some() || key.matches(record, decoded))
             && self.filter.as_ref().is_none_or(|filter| filter.holds(record, decoded))
     }
 }
@@ -124,7 +147,7 @@ impl<'a> BatchCursor<'a> {
 }
 
 /// Reason why [`RecordOutput::append_batch`] has returned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BatchStop {
     /// The batch has no more records to print.
     End,
@@ -133,7 +156,7 @@ pub enum BatchStop {
     /// More records may follow. Write the text, wait for this time, and continue with the same cursor.
     Pause(Duration),
     /// The next record needs a schema. Load it with the decoder, and continue with the same cursor.
-    Schema((RecordField, SchemaId)),
+    Schema(MissingSchema),
 }
 
 /// Printed records with a key or value that was not decoded.
@@ -149,6 +172,30 @@ pub struct Undecoded {
     pub has_decoded_value: bool,
 }
 
+/// Writes the number of failures, and the first one.
+impl std::fmt::Display for Undecoded {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.count {
+            1 => write!(f, "cannot decode 1 record: {}", self.first),
+            count => write!(f, "cannot decode {}, first {}", counted(count, "record"), self.first),
+        }
+    }
+}
+
+impl Undecoded {
+    /// Counts a record if its key or value has a failure.
+    pub fn add(&mut self, record: &RecordRef<'_>, decoded: &DecodedRecord) {
+        let failure =
+            RecordField::BOTH.into_iter().find_map(|field| Some((field, decoded[field].failure()?)));
+        let Some((field, reason)) = failure else { return };
+        self.count += 1;
+        if self.count == 1 {
+            let RecordRef { topic, partition, offset, .. } = record;
+            self.first = format!("the {field} at offset {offset} of {topic}-{partition}: {reason}");
+        }
+    }
+}
+
 /// Text of the selected records, and their counts.
 #[derive(Debug)]
 pub struct RecordOutput {
@@ -160,6 +207,8 @@ pub struct RecordOutput {
     tested: Fields<bool>,
     /// Fields that are decoded to select or print a record.
     used: Fields<bool>,
+    /// True if keys are decoded only to compare them with the wanted key.
+    prints_stored: bool,
     /// Records that were printed with an error.
     pub undecoded: Undecoded,
     /// Offsets to which the output is restricted.
@@ -178,6 +227,7 @@ impl RecordOutput {
             decoder: RecordDecoder::default(),
             tested: selection.fields(),
             used: selection.fields().or(layout.fields()),
+            prints_stored: false,
             undecoded: Undecoded::default(),
             layout,
             selection,
@@ -189,14 +239,27 @@ impl RecordOutput {
         }
     }
 
+    /// Sets a decoder that only finds the wanted key. Filter and output keep the stored bytes.
+    pub fn find_key_with(&mut self, decoder: RecordDecoder) {
+        let keys = Fields { key: true, value: false };
+        (self.decoder, self.tested, self.used, self.prints_stored) = (decoder, keys, keys, true);
+    }
+
     /// Returns a schema that must be loaded before a record is selected or appended.
-    pub fn missing_schema(&self, record: &RecordRef<'_>) -> Option<(RecordField, SchemaId)> {
+    pub fn missing_schema(&self, record: &RecordRef<'_>) -> Option<MissingSchema> {
         self.decoder.missing(record, self.used)
     }
 
     /// Returns true if a record matches key and filter.
     pub fn selects(&mut self, record: &RecordRef<'_>) -> bool {
-        self.selection.matches(record, self.decoder.decode(record, self.tested))
+        let (decoded, RecordSelection { key, filter, .. }) =
+            (self.decoder.decode(record, self.tested), &self.selection);
+        if !self.prints_stored {
+            return self.selection.matches(record, decoded);
+        }
+        self.undecoded.add(record, decoded);
+        key.as_ref().is_none_or(|key| key.matches(record, decoded))
+            && filter.as_ref().is_none_or(|filter| filter.holds(record, &DecodedRecord::default()))
     }
 
     /// Returns the options that select records.
@@ -274,17 +337,13 @@ impl RecordOutput {
     /// Appends the record that was tested last.
     fn append_selected(&mut self, record: &RecordRef<'_>, marks: LogMarks) -> Result<(), OutputError> {
         let count = self.count + 1;
-        let decoded = self.decoder.decode(record, self.used.without(self.tested));
-        if let Some((field, reason)) =
-            RecordField::BOTH.into_iter().find_map(|field| Some((field, decoded[field].failure()?)))
-        {
-            self.undecoded.count += 1;
-            if self.undecoded.count == 1 {
-                let RecordRef { topic, partition, offset, .. } = record;
-                self.undecoded.first =
-                    format!("the {field} at offset {offset} of {topic}-{partition}: {reason}");
-            }
-        }
+        let stored = DecodedRecord::default();
+        let decoded = if self.prints_stored {
+            &stored
+        } else {
+            self.decoder.decode(record, self.used.without(self.tested))
+        };
+        self.undecoded.add(record, decoded);
         self.undecoded.has_decoded_value |= decoded.value.json().is_some();
         self.undecoded.stored_values += u64::from(record.value.is_some() && decoded.value.text().is_none());
         match &self.layout {

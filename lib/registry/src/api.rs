@@ -6,6 +6,8 @@ use kr_schema::{Format, Reference};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::context::in_context_of;
+
 /// Media type of requests and responses.
 pub const MEDIA_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 
@@ -42,6 +44,30 @@ pub struct SchemaSource {
     /// Text of the schema.
     #[serde(rename = "schema")]
     pub text: String,
+    /// Subject that the registry has named with the schema, if any. Its context is that of the references.
+    #[serde(default, skip_serializing, deserialize_with = "null_as_empty")]
+    subject: String,
+}
+
+impl SchemaSource {
+    /// Creates a schema that has no subject yet.
+    pub fn new(format: Format, references: Vec<Reference>, text: String) -> Self {
+        Self { format, references, text, subject: String::new() }
+    }
+
+    /// Returns the references with subjects that name their context.
+    pub fn qualified_references(&self) -> Vec<Reference> {
+        self.references_from(&self.subject)
+    }
+
+    /// Returns the references as they apply in a schema of this subject.
+    pub(crate) fn references_from(&self, subject: &str) -> Vec<Reference> {
+        // The registry may have found a plain name in another context.
+        let subject = &in_context_of(subject, &self.subject);
+        let qualified =
+            |to: &Reference| Reference { subject: in_context_of(subject, &to.subject), ..to.clone() };
+        self.references.iter().map(qualified).collect()
+    }
 }
 
 fn avro() -> Format {
@@ -57,12 +83,15 @@ fn read_format<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Format, D::
     Format::from_schema_type(&name).ok_or_else(|| D::Error::custom(format!("unknown schema type {name:?}")))
 }
 
-fn null_as_empty<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Reference>, D::Error> {
+fn null_as_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
 /// Version of a subject with its schema.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(from = "VersionBody")]
 pub struct SubjectVersion {
     /// Name of the subject.
     pub subject: String,
@@ -71,11 +100,25 @@ pub struct SubjectVersion {
     /// Id of the schema, which all versions with equal content share.
     pub id: i32,
     /// GUID of the schema. Servers before 8.0 have none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guid: Option<String>,
     /// Schema.
-    #[serde(flatten)]
     pub source: SchemaSource,
+}
+
+#[derive(Deserialize)]
+struct VersionBody {
+    subject: String,
+    version: i32,
+    id: i32,
+    guid: Option<String>,
+    #[serde(flatten)]
+    source: SchemaSource,
+}
+
+impl From<VersionBody> for SubjectVersion {
+    fn from(VersionBody { subject, version, id, guid, source }: VersionBody) -> Self {
+        Self { source: SchemaSource { subject: subject.clone(), ..source }, subject, version, id, guid }
+    }
 }
 
 /// Name of a version, displayed as `SUBJECT@VERSION`.
@@ -143,10 +186,7 @@ mod tests {
     fn missing_and_null_fields_have_defaults() {
         for body in [r#"{"schema":"1"}"#, r#"{"schema":"1","schemaType":null,"references":null,"ts":5}"#] {
             let source: SchemaSource = serde_json::from_str(body).unwrap();
-            assert_eq!(
-                source,
-                SchemaSource { format: Format::Avro, references: Vec::new(), text: "1".into() }
-            );
+            assert_eq!(source, SchemaSource::new(Format::Avro, Vec::new(), "1".into()));
         }
         assert!(serde_json::from_str::<SchemaSource>(r#"{"schema":"1","schemaType":"XSD"}"#).is_err());
     }

@@ -56,7 +56,7 @@ impl Registry {
         let earlier: Vec<(i32, &Schema)> =
             earlier.iter().map(|(number, schema)| (*number, &**schema)).collect();
         let verdict = match source {
-            Some(source) => match self.verdict(subject, source).await {
+            Some(source) => match self.verdict(subject, source, &versions).await {
                 Err(error) if error.is_unavailable() => return Err(error),
                 // Old servers lack the call, and some users may not make it.
                 outcome => outcome.ok(),

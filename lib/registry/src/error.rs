@@ -86,6 +86,11 @@ impl Error {
         matches!(self.kind, ErrorKind::Rejected(40401..=40499))
     }
 
+    /// Returns true if the server lacks the call.
+    pub(crate) fn is_unsupported(&self) -> bool {
+        self.kind == ErrorKind::Rejected(crate::api::code::UNKNOWN_PATH)
+    }
+
     /// Returns true if the error concerns the whole registry, so that other requests would fail as well.
     pub fn is_unavailable(&self) -> bool {
         self.is_temporary()

@@ -2,6 +2,9 @@
 //!
 //! Imports are searched in the include directories, then beside the file. Protobuf and JSON Schema name a path. Avro
 //! names a type, so the `.avsc` files of these directories are searched for its definition.
+//!
+//! A schema may come from a stranger, and name any file. So imports that will be uploaded must be in a directory that the
+//! user has offered.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -47,6 +50,14 @@ pub enum FileError {
         /// Cause.
         error: SchemaError,
     },
+    /// An import is not in a directory that the user has offered.
+    #[error("cannot use the import {name}: {} is not below the directory of the schema, of -I, or the working directory", path.display())]
+    NotOffered {
+        /// Name of the import.
+        name: String,
+        /// Path of its file, without links.
+        path: PathBuf,
+    },
     /// Several files define an Avro type in different ways.
     #[error("both {} and {} define {name}", files[0].display(), files[1].display())]
     Ambiguous {
@@ -64,6 +75,9 @@ impl FileError {
             Self::Schema { error: SchemaError::MissingImport(_), .. } => {
                 Some("check the name, or add the directory with its definition with -I DIR")
             }
+            Self::NotOffered { .. } => {
+                Some("if the file belongs in the registry, name its directory with -I DIR")
+            }
             Self::Ambiguous { .. } => {
                 Some("put the right file into a directory of its own, and name that with -I DIR")
             }
@@ -74,7 +88,7 @@ impl FileError {
 
 /// Loads a schema whose format follows from the name or the content of its file.
 pub fn load(path: &Path, includes: &[PathBuf]) -> Result<LocalSchema, FileError> {
-    Loader { includes, format: None, known: &[] }.load(path)
+    Loader { includes, format: None, known: &[], is_for_upload: false }.load(path)
 }
 
 /// Settings for loading schemas.
@@ -86,13 +100,19 @@ pub struct Loader<'a> {
     pub format: Option<Format>,
     /// Imports that need no file, such as those from a registry.
     pub known: &'a [Import],
+    /// True if imports must be below `includes`, the directory of the schema or the working directory.
+    pub is_for_upload: bool,
 }
 
 impl Loader<'_> {
     /// Loads a schema and its imports.
     pub fn load(&self, path: &Path) -> Result<LocalSchema, FileError> {
+        self.load_bytes(path, kr_text::file::read_bytes(path).map_err(unreadable(path))?)
+    }
+
+    /// Loads a schema whose file has been read, and its imports.
+    pub fn load_bytes(&self, path: &Path, bytes: Vec<u8>) -> Result<LocalSchema, FileError> {
         let invalid = |error| FileError::Schema { path: path.to_owned(), error };
-        let bytes = kr_text::file::read_bytes(path).map_err(unreadable(path))?;
         if DESCRIPTOR_EXTENSIONS.contains(&extension(path).as_str()) || is_descriptor_set(&bytes) {
             let schema = Schema::from_descriptor_set(&bytes).map_err(invalid)?;
             return Ok(LocalSchema { text: schema.text(), schema: Arc::new(schema), imports: Vec::new() });
@@ -119,9 +139,25 @@ impl Loader<'_> {
                 Format::Protobuf | Format::Json => self.find_path(&name, &files),
             };
             let Some(file) = found else { return Err(invalid(SchemaError::MissingImport(name))) };
+            if !self.may_import(&file, path) {
+                return Err(FileError::NotOffered { name, path: file.canonicalize().unwrap_or(file) });
+            }
             imports.push(Import { name, text: kr_text::file::read(&file).map_err(unreadable(&file))? });
             files.push(file);
         }
+    }
+
+    /// Returns true if the schema at `root` may import a file. Links and `..` count by their targets.
+    fn may_import(&self, file: &Path, root: &Path) -> bool {
+        if !self.is_for_upload {
+            return true;
+        }
+        let Ok(file) = file.canonicalize() else { return false };
+        let is_above = |directory: &Path| directory.canonicalize().is_ok_and(|found| file.starts_with(found));
+        // Jobs in containers often start in `/`, which is nobody's choice.
+        let working = std::env::current_dir().ok().filter(|directory| directory.parent().is_some());
+        self.includes.iter().chain(&working).any(|directory| is_above(directory))
+            || is_above(directory_of(root))
     }
 
     /// Finds the file of an `import` or `$ref`. `files` are those loaded so far, the schema itself first.
@@ -138,7 +174,7 @@ impl Loader<'_> {
 
     /// Finds the file that defines an Avro type, in the first directory that has any.
     fn find_type(&self, name: &str, root: &Path) -> Result<Option<PathBuf>, FileError> {
-        let beside = root.parent().filter(|directory| *directory != Path::new("")).unwrap_or(Path::new("."));
+        let beside = directory_of(root);
         for (directory, is_recursive) in
             self.includes.iter().map(|directory| (directory.as_path(), true)).chain([(beside, false)])
         {
@@ -206,6 +242,10 @@ impl Definition {
         };
         Some(Self { rank, json: json.to_string() })
     }
+}
+
+fn directory_of(file: &Path) -> &Path {
+    file.parent().filter(|directory| *directory != Path::new("")).unwrap_or(Path::new("."))
 }
 
 fn unreadable(path: &Path) -> impl Fn(io::Error) -> FileError {

@@ -83,14 +83,20 @@ impl Login {
     }
 }
 
-fn own_bearer(options: &Options) -> Result<Option<Login>, Error> {
+fn own_bearer_source(options: &Options) -> Option<BearerSource> {
     let oauth = &options.registry.oauth;
     let implied = match (&oauth.token, &oauth.endpoint) {
         (Some(_), _) => Some(BearerSource::StaticToken),
         (None, Some(_)) => Some(BearerSource::Endpoint),
         (None, None) => None,
     };
-    let Some(source) = options.registry.bearer_source.or(implied) else { return Ok(None) };
+    options.registry.bearer_source.or(implied)
+}
+
+fn own_bearer(options: &Options) -> Result<Option<Login>, Error> {
+    let (Some(source), oauth) = (own_bearer_source(options), &options.registry.oauth) else {
+        return Ok(None);
+    };
     let required = |is_set: bool, wanted| {
         if is_set { Ok(()) } else { Err(missing(wanted, "the login to the schema registry")) }
     };
@@ -107,10 +113,33 @@ fn own_bearer(options: &Options) -> Result<Option<Login>, Error> {
             let oauth = OauthOptions { token: None, endpoint_tls: tls_options(options), ..oauth.clone() };
             Login::Own(bearer(&oauth)?, "bearer.auth.client.id")
         }
-        BearerSource::SaslInherit => {
-            Login::Own(bearer(&options.security.sasl().oauth)?, "sasl.oauthbearer.*")
-        }
+        BearerSource::SaslInherit => Login::Own(bearer(&inherited_oauth(options))?, "sasl.oauthbearer.*"),
     }))
+}
+
+/// Returns the OAuth settings of the brokers, with those that the registry has of its own.
+fn inherited_oauth(options: &Options) -> OauthOptions {
+    let (own, mut oauth) = (options.registry.oauth.clone(), options.security.sasl().oauth.clone());
+    if own.endpoint.is_some() {
+        (oauth.endpoint, oauth.token, oauth.command) = (own.endpoint, None, None);
+    }
+    oauth.client_id = own.client_id.or(oauth.client_id);
+    oauth.client_secret = own.client_secret.or(oauth.client_secret);
+    oauth.scope = own.scope.or(oauth.scope);
+    oauth
+}
+
+/// Returns the identity pool of Confluent Cloud. That of the brokers goes with their token.
+pub(crate) fn identity_pool<'a>(options: &'a Options, credentials: Option<&Credentials>) -> Option<&'a str> {
+    let has_own_token = own_bearer_source(options).is_some_and(|source| source != BearerSource::SaslInherit);
+    let is_inherited = matches!(credentials, Some(Credentials::Bearer(_))) && !has_own_token;
+    let of_brokers =
+        options.security.sasl().oauth.extensions.iter().rfind(|(name, _)| name == "identityPoolId");
+    options
+        .registry
+        .identity_pool
+        .as_deref()
+        .or(of_brokers.filter(|_| is_inherited).map(|(_, pool)| pool.as_str()))
 }
 
 fn own_basic(url: &RegistryUrl, options: &Options) -> Result<Option<Login>, Error> {
@@ -149,7 +178,9 @@ fn reason_to_withhold(url: &RegistryUrl, options: &Options) -> Option<&'static s
         host.eq_ignore_ascii_case(&address.host) || is_loopback(host) && is_loopback(&address.host)
     };
     let target = options.tunnel.target(&address);
-    let is_local = is_loopback(&target.host) && options.tunnel.proxy_for(&target).is_none();
+    let is_local = is_loopback(&target.host)
+        && options.tunnel.proxy_for(&target).is_none()
+        && options.registry.proxy_host.is_none();
     let tls = tls_options(options);
     if !options.registry.is_of_cluster && !options.bootstrap.iter().any(|broker| is_same_host(&broker.host)) {
         Some("the registry is not configured together with them")
@@ -217,6 +248,7 @@ mod tests {
             (true, "http://r", clear),
             (true, "http://localhost address.map=localhost=r", clear),
             (true, "http://localhost proxy.url=socks5://p", clear),
+            (true, "http://localhost schema.registry.proxy.host=p", clear),
             (false, "https://r", foreign),
             (false, "http://localhost", foreign),
             (

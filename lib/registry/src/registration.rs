@@ -1,7 +1,7 @@
 //! Registers a local schema with the files that it imports.
 //!
 //! As with Confluent's serializers, each import is registered first, under a subject with its name: the path of a
-//! Protobuf or JSON Schema file, or the full name of an Avro type.
+//! Protobuf or JSON Schema file, or the full name of an Avro type. These subjects are in the context of the schema.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use std::sync::Arc;
 use kr_schema::{Import, Reference, Schema};
 
 use crate::api::{SchemaSource, SubjectVersion};
+use crate::context::in_context_of;
 use crate::error::{Error, ErrorKind};
 use crate::files::LocalSchema;
 use crate::registry::Registry;
@@ -31,6 +32,8 @@ pub struct SchemaPart {
     pub schema: Arc<Schema>,
     /// Version of the subject that has this schema, if there is one yet.
     pub version: Option<SubjectVersion>,
+    /// Name under which other files import it.
+    name: String,
     text: String,
 }
 
@@ -50,9 +53,15 @@ impl Registration {
         (local, given): (&LocalSchema, &GivenReferences),
         normalize: bool,
     ) -> Result<Self, Error> {
-        let mut parts = ordered_imports(local, &given.imports)?;
+        let mut parts = ordered_imports(local, &given.imports, subject)?;
         let (schema, text) = (Arc::clone(&local.schema), local.text.clone());
-        parts.push(SchemaPart { subject: subject.to_owned(), schema, version: None, text });
+        parts.push(SchemaPart {
+            subject: subject.to_owned(),
+            schema,
+            version: None,
+            name: String::new(),
+            text,
+        });
         let mut registration = Self { parts, given: given.references.clone(), normalize };
         for index in 0..registration.parts.len() {
             if let Some(source) = registration.source(index) {
@@ -73,7 +82,7 @@ impl Registration {
         let (part, mut references) = (&self.parts[index], Vec::new());
         let mut needs_all_given = index + 1 == self.parts.len();
         for name in part.schema.direct_imports() {
-            let local = self.parts[..index].iter().find(|import| import.subject == name);
+            let local = self.parts[..index].iter().find(|import| import.name == name);
             match (local, self.given.iter().find(|given| given.name == name)) {
                 (Some(import), _) => {
                     references.push(Reference {
@@ -89,7 +98,7 @@ impl Registration {
         }
         let others = self.given.iter().filter(|given| needs_all_given && !references.contains(given));
         references.extend(others.cloned().collect::<Vec<_>>());
-        Some(SchemaSource { format: part.schema.format(), references, text: part.text.clone() })
+        Some(SchemaSource::new(part.schema.format(), references, part.text.clone()))
     }
 
     /// Registers a file whose imports are registered, and returns its version.
@@ -115,7 +124,7 @@ impl Registration {
 }
 
 /// Returns the imported files, each after those that it imports.
-fn ordered_imports(local: &LocalSchema, known: &[Import]) -> Result<Vec<SchemaPart>, Error> {
+fn ordered_imports(local: &LocalSchema, known: &[Import], parent: &str) -> Result<Vec<SchemaPart>, Error> {
     let invalid = |message: String| Error::new(ErrorKind::Config, message);
     let is_defined = |name: &String| local.imports.iter().chain(known).any(|import| import.name == *name);
     if let Some(name) = local.schema.direct_imports().iter().find(|name| !is_defined(name)) {
@@ -133,7 +142,13 @@ fn ordered_imports(local: &LocalSchema, known: &[Import]) -> Result<Vec<SchemaPa
             schema.map_err(|error| invalid(format!("cannot register {name} on its own: {error}")))?;
         waiting.insert(
             name,
-            SchemaPart { subject: name.clone(), schema: Arc::new(schema), version: None, text: text.clone() },
+            SchemaPart {
+                subject: in_context_of(parent, name),
+                schema: Arc::new(schema),
+                version: None,
+                name: name.clone(),
+                text: text.clone(),
+            },
         );
     }
     let mut ordered = Vec::new();

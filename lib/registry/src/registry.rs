@@ -56,45 +56,56 @@ impl Registry {
         self.0.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the result that [`Registry::schema`] would return without a request.
-    pub fn cached(&self, id: SchemaId) -> Option<Result<Arc<Schema>, Error>> {
-        self.cache().schema(id, Instant::now())
-    }
-
-    /// Returns the schema with an id. After a failure of the whole registry, other ids fail at once for a while.
-    pub async fn schema(&self, id: SchemaId) -> Result<Arc<Schema>, Error> {
-        if let Some(known) = self.cached(id) {
+    /// Returns the schema with an id. A number is unique only within a context, so the registry needs the subject of the
+    /// data, if that is known. After a failure of the whole registry, other ids fail at once for a while.
+    pub async fn schema(&self, id: SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Error> {
+        let subject = subject.filter(|_| matches!(id, SchemaId::Number(_)));
+        let key = (id, subject.map(str::to_owned));
+        let cached = || self.cache().schema(&key, Instant::now());
+        if let Some(known) = cached() {
             return known;
         }
         let _turn = self.0.loading.lock().await;
-        if let Some(known) = self.cached(id) {
+        if let Some(known) = cached() {
             return known;
         }
         let (started, limit) = (Instant::now(), self.transport().time_limit());
         let loaded = async {
-            let source = self.source_within(id, limit).await?;
+            let source = match self.source_within(id, subject, limit).await {
+                // The topic may use other subjects, which are the only ones that the user may read.
+                Err(error) if error.kind == ErrorKind::Forbidden && subject.is_some() => {
+                    self.source_within(id, None, limit).await?
+                }
+                source => source?,
+            };
             self.parse_within(&source, &format!("schema {id}"), limit).await
         };
         match loaded.await {
             Ok((schema, text_bytes)) => {
-                self.cache().add_schema(id, Arc::clone(&schema), text_bytes);
+                self.cache().add_schema(key, Arc::clone(&schema), text_bytes);
                 Ok(schema)
             }
             Err(error) => {
-                self.cache().add_failure(id, error.clone(), started, Instant::now());
+                self.cache().add_failure(key, error.clone(), started, Instant::now());
                 Err(error)
             }
         }
     }
 
-    /// Returns the text of the schema with an id.
+    /// Returns the text of the schema with an id, in the context of the URL.
     pub async fn source(&self, id: SchemaId) -> Result<SchemaSource, Error> {
-        self.source_within(id, self.transport().time_limit()).await
+        self.source_within(id, None, self.transport().time_limit()).await
     }
 
-    async fn source_within(&self, id: SchemaId, limit: TimeLimit) -> Result<SchemaSource, Error> {
+    async fn source_within(
+        &self,
+        id: SchemaId,
+        subject: Option<&str>,
+        limit: TimeLimit,
+    ) -> Result<SchemaSource, Error> {
         let kind = if matches!(id, SchemaId::Number(_)) { "ids" } else { "guids" };
-        let (call, action) = (Call::get(format!("/schemas/{kind}/{id}")), format!("get schema {id}"));
+        let query = subject.map(|subject| format!("?subject={}", segment(subject))).unwrap_or_default();
+        let (call, action) = (Call::get(format!("/schemas/{kind}/{id}{query}")), format!("get schema {id}"));
         self.transport().call(call, &action, limit).await.map_err(|error| match error.is_not_found() {
             true => Error::new(error.kind, format!("the schema registry has no schema {id}")),
             false => error,
@@ -113,7 +124,7 @@ impl Registry {
         name: &str,
         limit: TimeLimit,
     ) -> Result<(Arc<Schema>, usize), Error> {
-        let imports = self.imports_within(&source.references, limit).await?;
+        let imports = self.imports_within(&source.qualified_references(), limit).await?;
         let schema = Schema::parse(source.format, &source.text, &imports)
             .map_err(|error| Error::new(ErrorKind::InvalidSchema, format!("cannot use {name}: {error}")))?;
         Ok((
@@ -130,8 +141,8 @@ impl Registry {
     async fn imports_within(&self, references: &[Reference], limit: TimeLimit) -> Result<Vec<Import>, Error> {
         let mut walk = ImportWalk::new(references);
         while let Some(Reference { name, subject, version }) = walk.next_reference() {
-            let source = self.referenced((subject, version), limit).await?;
-            walk.add(name, &source.text, &source.references)
+            let source = self.referenced((subject.clone(), version), limit).await?;
+            walk.add(name, &source.text, &source.references_from(&subject))
                 .map_err(|error| Error::new(ErrorKind::InvalidSchema, error.to_string()))?;
         }
         Ok(walk.into_imports())

@@ -1,15 +1,23 @@
-//! Calls about subjects: their versions, their compatibility levels, and changes of both.
+//! Calls about subjects: their versions, and changes of them.
+
+use std::time::Duration;
 
 use hyper::Method;
-use kr_schema::{Level, Schema};
+use kr_schema::Schema;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde_json::json;
 
 use crate::api::{SchemaSource, SubjectVersion, Version, VersionName, code};
 use crate::error::{Error, ErrorKind};
+use crate::listing::Listing;
 use crate::registry::Registry;
 use crate::transport::{Call, segment};
+
+/// Length from which a list of versions or ids may have further pages. Servers have much higher limits.
+const PAGED_FROM: usize = 100;
+
+/// Time for a request whose result is only advice.
+const ADVICE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Treatment of soft-deleted subjects and versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,35 +45,21 @@ pub struct Verdict {
 }
 
 /// Turns the error for a missing subject, version or schema into `None`.
-fn found<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
+pub(crate) fn found<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
     match result {
         Err(error) if error.is_not_found() => Ok(None),
         result => result.map(Some),
     }
 }
 
-fn config_path(subject: Option<&str>) -> String {
-    subject.map_or_else(|| "/config".to_owned(), |subject| format!("/config/{}", segment(subject)))
-}
-
-fn level_name(subject: Option<&str>) -> String {
-    subject.map_or_else(
-        || "the default compatibility level".to_owned(),
-        |name| format!("the compatibility level of \"{name}\""),
-    )
-}
-
 impl Registry {
-    async fn call<T: DeserializeOwned>(&self, call: Call, action: &str) -> Result<T, Error> {
+    pub(crate) async fn call<T: DeserializeOwned>(&self, call: Call, action: &str) -> Result<T, Error> {
         self.transport().call(call, action, self.transport().time_limit()).await
     }
 
-    /// Returns the sorted names of the subjects.
-    pub async fn subjects(&self, deleted: Deleted) -> Result<Vec<String>, Error> {
-        let mut names: Vec<String> =
-            self.call(Call::get(format!("/subjects{}", deleted.query())), "list subjects").await?;
-        names.sort();
-        Ok(names)
+    /// Returns the names of the subjects.
+    pub async fn subjects(&self, deleted: Deleted) -> Result<Listing<String>, Error> {
+        self.list(&format!("/subjects{}", deleted.query()), 1, "list subjects").await
     }
 
     /// Returns the latest versions of subjects with one request. Servers may limit the list, or lack this call.
@@ -75,11 +69,24 @@ impl Registry {
 
     /// Returns the sorted numbers of the versions of a subject; none if it does not exist.
     pub async fn versions(&self, subject: &str, deleted: Deleted) -> Result<Vec<i32>, Error> {
-        let call = Call::get(format!("/subjects/{}/versions{}", segment(subject), deleted.query()));
-        let listed = self.call(call, &format!("list the versions of \"{subject}\"")).await;
-        let mut numbers: Vec<i32> = found(listed)?.unwrap_or_default();
-        numbers.sort_unstable();
-        Ok(numbers)
+        let path = format!("/subjects/{}/versions{}", segment(subject), deleted.query());
+        self.list_or_none(&path, &format!("list the versions of \"{subject}\"")).await
+    }
+
+    /// Returns true if a subject exists. It makes one short attempt per server, for commands that also work without a registry.
+    pub async fn has_subject(&self, subject: &str) -> Result<bool, Error> {
+        let call = Call::get(format!("/subjects/{}/versions/latest", segment(subject))).once();
+        let (action, limit) =
+            (format!("get \"{subject}\""), self.transport().time_limit_within(ADVICE_TIMEOUT));
+        Ok(found(self.transport().call::<SubjectVersion>(call, &action, limit).await)?.is_some())
+    }
+
+    async fn list_or_none<T: DeserializeOwned + Ord>(
+        &self,
+        path: &str,
+        action: &str,
+    ) -> Result<Vec<T>, Error> {
+        Ok(found(self.list(path, PAGED_FROM, action).await)?.map(|listing| listing.items).unwrap_or_default())
     }
 
     /// Returns a version that is not deleted.
@@ -110,20 +117,17 @@ impl Registry {
 
     /// Returns the versions that have the schema with an id.
     pub async fn versions_of_id(&self, id: i32) -> Result<Vec<VersionName>, Error> {
-        let listed = self
-            .call(
-                Call::get(format!("/schemas/ids/{id}/versions")),
-                &format!("list the subjects of schema {id}"),
-            )
-            .await;
-        Ok(found(listed)?.unwrap_or_default())
+        self.list_or_none(
+            &format!("/schemas/ids/{id}/versions"),
+            &format!("list the subjects of schema {id}"),
+        )
+        .await
     }
 
     /// Returns the ids of the schemas that refer to a version.
     pub async fn referrers(&self, subject: &str, version: i32) -> Result<Vec<i32>, Error> {
-        let call = Call::get(format!("/subjects/{}/versions/{version}/referencedby", segment(subject)));
-        let listed = self.call(call, &format!("list the schemas that refer to {subject}@{version}")).await;
-        Ok(found(listed)?.unwrap_or_default())
+        let path = format!("/subjects/{}/versions/{version}/referencedby", segment(subject));
+        self.list_or_none(&path, &format!("list the schemas that refer to {subject}@{version}")).await
     }
 
     /// Returns the version of a subject that has this schema. `normalize` ignores order where it has no meaning.
@@ -142,8 +146,7 @@ impl Registry {
     /// Data for that version must be encoded with its own schema, because the imports may differ.
     pub async fn find(&self, subject: &str, schema: &Schema) -> Result<Option<SubjectVersion>, Error> {
         if schema.direct_imports().is_empty() {
-            let source =
-                SchemaSource { format: schema.format(), references: Vec::new(), text: schema.text() };
+            let source = SchemaSource::new(schema.format(), Vec::new(), schema.text());
             if let Some(version) = self.lookup(subject, &source, false).await? {
                 return Ok(Some(version));
             }
@@ -162,14 +165,29 @@ impl Registry {
         Ok(None)
     }
 
-    /// Asks the registry if it would accept a schema as the next version of an existing subject.
-    pub async fn verdict(&self, subject: &str, source: &SchemaSource) -> Result<Verdict, Error> {
-        let path = format!("/compatibility/subjects/{}/versions?verbose=true", segment(subject));
-        self.call(
-            Call::with_body(Method::POST, path, source),
-            &format!("check the schema against \"{subject}\""),
-        )
-        .await
+    /// Asks the registry if it would accept a schema as the next version of an existing subject. Servers that compare it
+    /// only with a single version are asked for each of `versions`.
+    pub async fn verdict(
+        &self,
+        subject: &str,
+        source: &SchemaSource,
+        versions: &[i32],
+    ) -> Result<Verdict, Error> {
+        let action = format!("check the schema against \"{subject}\"");
+        let call = |version: String| {
+            let path = format!("/compatibility/subjects/{}/versions{version}?verbose=true", segment(subject));
+            Call::with_body(Method::POST, path, source)
+        };
+        let mut verdict: Result<Verdict, Error> = self.call(call(String::new()), &action).await;
+        if verdict.as_ref().is_err_and(Error::is_unsupported) {
+            for version in versions.iter().rev() {
+                verdict = self.call(call(format!("/{version}")), &action).await;
+                if !verdict.as_ref().is_ok_and(|verdict| verdict.is_compatible) {
+                    break;
+                }
+            }
+        }
+        verdict
     }
 
     /// Registers a schema unless the subject has it, and returns its id.
@@ -196,43 +214,13 @@ impl Registry {
             Some(version) => (format!("/versions/{version}"), format!("{subject}@{version}")),
             None => (String::new(), format!("subject \"{subject}\"")),
         };
+        if !is_permanent && !self.has_soft_deletion() {
+            let message = format!("cannot soft-delete {name}: this API of Apicurio only deletes permanently");
+            return Err(Error::new(ErrorKind::Refused, message)
+                .with_hint("use the path /apis/ccompat/v7 in schema.registry.url"));
+        }
         let query = if is_permanent { "?permanent=true" } else { "" };
         let call = Call::delete(format!("/subjects/{}{path}{query}", segment(subject)));
         self.call(call, &format!("delete {name}")).await.map(|IgnoredAny| ())
-    }
-
-    /// Returns the level that a subject has of its own, or without a subject the default of the registry.
-    pub async fn own_level(&self, subject: Option<&str>) -> Result<Option<Level>, Error> {
-        #[derive(Deserialize)]
-        struct Config {
-            #[serde(rename = "compatibilityLevel", alias = "compatibility")]
-            level: Option<String>,
-        }
-        let action = format!("get {}", level_name(subject));
-        let config: Option<Config> = found(self.call(Call::get(config_path(subject)), &action).await)?;
-        let Some(name) = config.and_then(|config| config.level) else { return Ok(None) };
-        let unknown = || {
-            Error::new(ErrorKind::InvalidResponse, format!("the level {name:?} is unknown")).during(&action)
-        };
-        Level::from_name(&name).map(Some).ok_or_else(unknown)
-    }
-
-    /// Returns the level that applies to a subject.
-    pub async fn level(&self, subject: &str) -> Result<Level, Error> {
-        match self.own_level(Some(subject)).await? {
-            Some(level) => Ok(level),
-            None => Ok(self.own_level(None).await?.unwrap_or_default()),
-        }
-    }
-
-    /// Sets the level of a subject, or the default of the registry. `None` removes it.
-    pub async fn set_level(&self, subject: Option<&str>, level: Option<Level>) -> Result<(), Error> {
-        let call = match level {
-            Some(level) => {
-                Call::with_body(Method::PUT, config_path(subject), &json!({ "compatibility": level.name() }))
-            }
-            None => Call::delete(config_path(subject)),
-        };
-        self.call(call, &format!("change {}", level_name(subject))).await.map(|IgnoredAny| ())
     }
 }

@@ -1,7 +1,10 @@
 //! The client against scripted servers that are slow, broken or demand a login.
 
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
+mod vendors;
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use kr_client::Options;
@@ -9,37 +12,45 @@ use kr_client::safety::Guard;
 use kr_schema::SchemaId;
 use serde_json::json;
 
-use crate::{Deleted, ErrorKind, Registry};
+use crate::{Deleted, ErrorKind, Listing, Registry};
 
 /// Server on a free port. Its thread ends with the tests.
 struct Scripted {
     url: String,
-    /// Method and path of each request, with its `Authorization` header.
+    /// Method and path of each request, with its headers for the login, and its body after a line end.
     requests: Arc<Mutex<Vec<String>>>,
+    connections: Arc<AtomicUsize>,
 }
 
 impl Scripted {
     /// Starts a server that answers with a status and a body, or never for the status 0.
-    fn start(answer: impl Fn(&str) -> (u16, String) + Send + 'static) -> Self {
+    fn start(answer: impl Fn(&str) -> (u16, String) + Send + Sync + 'static) -> Self {
+        Self::closing_after(usize::MAX, answer)
+    }
+
+    /// Starts a server that closes each connection without notice after this number of requests.
+    fn closing_after(count: usize, answer: impl Fn(&str) -> (u16, String) + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let server =
-            Self { url: format!("http://{}", listener.local_addr().unwrap()), requests: Arc::default() };
-        let requests = Arc::clone(&server.requests);
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let server = Self { url, requests: Arc::default(), connections: Arc::default() };
+        let (requests, connections, answer) =
+            (server.requests.clone(), server.connections.clone(), Arc::new(answer));
         std::thread::spawn(move || {
-            let mut open = Vec::new();
-            for mut stream in listener.incoming().flatten() {
-                let lines =
-                    BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
-                let part = |line: String| {
-                    line.strip_suffix(" HTTP/1.1").or(line.strip_prefix("authorization:")).map(str::to_owned)
-                };
-                let request: String = lines.filter_map(part).collect();
-                let (status, body) = answer(&request);
-                requests.lock().unwrap().push(request);
-                if status != 0 {
-                    _ = write!(stream, "HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len());
-                }
-                open.push(stream);
+            for stream in listener.incoming().flatten() {
+                connections.fetch_add(1, Ordering::Relaxed);
+                let (requests, answer) = (Arc::clone(&requests), Arc::clone(&answer));
+                std::thread::spawn(move || {
+                    let mut reader = BufReader::new(&stream);
+                    for request in std::iter::from_fn(|| read_request(&mut reader)).take(count) {
+                        let (status, body) = answer(&request);
+                        requests.lock().unwrap().push(request);
+                        let response =
+                            format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+                        if status != 0 {
+                            _ = (&stream).write_all(response.as_bytes());
+                        }
+                    }
+                });
             }
         });
         server
@@ -52,6 +63,21 @@ impl Scripted {
     fn requests(&self) -> Vec<String> {
         self.requests.lock().unwrap().clone()
     }
+}
+
+fn read_request(reader: &mut BufReader<&TcpStream>) -> Option<String> {
+    let (mut request, mut length) = (String::new(), 0);
+    for line in reader.lines().map_while(Result::ok).take_while(|line| !line.is_empty()) {
+        let login =
+            ["authorization:", "confluent-identity-pool-id:"].iter().find_map(|name| line.strip_prefix(name));
+        request.extend(line.strip_suffix(" HTTP/1.1").or(login));
+        length = line.strip_prefix("content-length: ").map_or(length, |length| length.parse().unwrap());
+    }
+    if length > 0 {
+        request.push('\n');
+        reader.take(length).read_to_string(&mut request).ok()?;
+    }
+    (!request.is_empty()).then_some(request)
 }
 
 fn options(urls: &str, properties: &str) -> Options {
@@ -90,8 +116,10 @@ async fn each_schema_and_each_unknown_id_is_requested_once() {
     });
     let registry = client(&format!("{}/base/", server.url), "");
     for id in [1, 2, 3, 1, 2, 3] {
-        let (one, other) =
-            tokio::join!(registry.schema(SchemaId::Number(id)), registry.schema(SchemaId::Number(id)));
+        let (one, other) = tokio::join!(
+            registry.schema(SchemaId::Number(id), None),
+            registry.schema(SchemaId::Number(id), None)
+        );
         assert_eq!((one.is_ok(), other.is_err_and(|error| error.is_not_found())), (id != 3, id == 3));
     }
     let requests: Vec<String> =
@@ -102,11 +130,10 @@ async fn each_schema_and_each_unknown_id_is_requested_once() {
 
 #[tokio::test]
 async fn endless_chain_of_references_is_refused() {
-    let count = std::sync::atomic::AtomicUsize::new(0);
-    let server = Scripted::start(move |_| {
-        record("T", &[&format!("T{}", count.fetch_add(1, std::sync::atomic::Ordering::Relaxed))])
-    });
-    let error = client(&server.url, "").schema(SchemaId::Number(1)).await.unwrap_err();
+    let count = AtomicUsize::new(0);
+    let server =
+        Scripted::start(move |_| record("T", &[&format!("T{}", count.fetch_add(1, Ordering::Relaxed))]));
+    let error = client(&server.url, "").schema(SchemaId::Number(1), None).await.unwrap_err();
     assert!(error.to_string().starts_with("the schema refers to more than 256 others"), "{error}");
 }
 
@@ -116,7 +143,7 @@ async fn next_url_is_used_and_kept_when_one_hangs_or_fails() {
     let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
     let registry = client(&urls.join(","), "request.timeout.ms=300");
     for _ in 0..2 {
-        assert_eq!(registry.subjects(Deleted::Hidden).await, Ok(Vec::new()));
+        assert_eq!(registry.subjects(Deleted::Hidden).await, Ok(Listing::default()));
     }
     assert!(servers[0].requests().len() <= 1 && servers[1].requests().len() <= 1);
 }
@@ -125,12 +152,12 @@ async fn next_url_is_used_and_kept_when_one_hangs_or_fails() {
 async fn after_a_timeout_other_ids_fail_without_a_request() {
     let server = Scripted::always(0, "");
     let registry = client(&server.url, "default.api.timeout.ms=200");
-    let error = registry.schema(SchemaId::Number(1)).await.unwrap_err();
+    let error = registry.schema(SchemaId::Number(1), None).await.unwrap_err();
     assert_eq!(
         error.to_string(),
         format!("cannot get schema 1: the schema registry {} did not respond within 200ms", server.url)
     );
-    assert_eq!(registry.cached(SchemaId::Number(2)).unwrap().unwrap_err(), error);
+    assert_eq!(registry.schema(SchemaId::Number(2), None).await.unwrap_err(), error);
 }
 
 #[tokio::test]
@@ -177,4 +204,50 @@ async fn deletion_needs_consent_and_is_never_repeated() {
     registry.guard().consent(kr_client::safety::Operation::SCHEMA_DELETE);
     assert!(registry.delete("a", None, false).await.unwrap_err().may_have_been_done());
     assert_eq!(server.requests(), ["DELETE /subjects/a Bearer t"]);
+}
+
+#[tokio::test]
+async fn reads_share_a_connection_and_survive_its_end() {
+    let server = Scripted::closing_after(3, |_| (200, "[]".to_owned()));
+    let registry = client(&server.url, "");
+    for _ in 0..6 {
+        assert!(registry.probe().await[0].outcome.is_ok());
+    }
+    assert_eq!((server.connections.load(Ordering::Relaxed), server.requests().len()), (2, 6));
+}
+
+#[tokio::test]
+async fn http_proxy_gets_whole_urls_and_is_asked_to_connect_for_tls() {
+    let proxy =
+        Scripted::start(|request| (if request.starts_with("GET") { 200 } else { 403 }, "[]".to_owned()));
+    let port = proxy.url.rsplit(':').next().unwrap();
+    let properties = format!("schema.registry.proxy.host=127.0.0.1 schema.registry.proxy.port={port}");
+    let probes = client("http://r.invalid:81,https://r.invalid", &properties).probe().await;
+    assert_eq!(proxy.requests(), ["GET http://r.invalid:81/subjects?limit=1", "CONNECT r.invalid:443"]);
+    assert!(probes[0].outcome.is_ok());
+    assert!(
+        probes[1].outcome.as_ref().unwrap_err().to_string().ends_with(&format!("{port}: it answered 403 X"))
+    );
+}
+
+#[tokio::test]
+async fn inherited_token_has_the_pool_of_the_brokers_and_the_scope_of_the_registry() {
+    let server = Scripted::start(|request| {
+        (200, if request.starts_with("POST") { r#"{"access_token":"a.b.c"}"# } else { "[]" }.to_owned())
+    });
+    let mut options = options(
+        &server.url,
+        &format!(
+            "sasl.oauthbearer.token.endpoint.url={}/token bearer.auth.credentials.source=SASL_OAUTHBEARER_INHERIT \
+            bearer.auth.scope=schemas",
+            server.url
+        ),
+    );
+    let entry = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId=a clientSecret=b \
+        scope=brokers extension_identityPoolId=pool;";
+    options.set_property("sasl.jaas.config", entry).unwrap();
+    Registry::new(&options).unwrap().unwrap().subjects(Deleted::Hidden).await.unwrap();
+    let requests = server.requests();
+    assert!(requests[0].contains("scope=schemas"), "{requests:?}");
+    assert_eq!(requests[1], "GET /subjects pool Bearer a.b.c");
 }

@@ -1,33 +1,32 @@
-//! Sends a request to the servers of a registry: safety rules, login, retries, and the meaning of each HTTP status.
+//! Sends a request to the servers of a registry: safety rules, login and retries.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue, LOCATION, USER_AGENT};
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue, USER_AGENT};
 use hyper::{Method, Request, Response, StatusCode};
 use kr_client::Options;
-use kr_client::connection::http::{self, HttpError};
-use kr_client::connection::{SecurityError, Tls, Token};
+use kr_client::connection::http::{HttpConnection, address_of};
+use kr_client::connection::{Tls, Token};
+use kr_client::options::Address;
 use kr_client::options::registry::RegistryUrl;
-use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
-use kr_text::duration::show_duration;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::api::{ErrorBody, MEDIA_TYPE, code};
+use crate::api::MEDIA_TYPE;
+use crate::apicurio;
+use crate::connections::IdleConnections;
 use crate::error::{Error, ErrorKind};
-use crate::login::{Credentials, Login, tls_options};
+use crate::failure::{CHECK_URL, combined, rejection, shortened, timed_out, without_response};
+use crate::login::{Credentials, Login, identity_pool, tls_options};
 
 /// Maximum size of a response. A list of all schemas is the largest.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
-
-/// Number of characters that an error quotes of the registry's message.
-const MAX_MESSAGE_CHARS: usize = 1000;
 
 /// Pauses before further rounds over all servers, in milliseconds.
 const PAUSES_MS: [u64; 3] = [100, 200, 400];
@@ -49,19 +48,48 @@ pub(crate) struct Call {
     /// Path below the URL of the registry, with parameters.
     path: String,
     body: Bytes,
+    /// True if the path belongs to another API of Apicurio.
+    is_below_root: bool,
+    /// False if each server gets only one attempt.
+    is_retried: bool,
+    /// Index of the only server to ask.
+    server: Option<usize>,
 }
 
 impl Call {
     pub(crate) fn get(path: String) -> Self {
-        Self { method: Method::GET, path, body: Bytes::new() }
+        Self {
+            method: Method::GET,
+            path,
+            body: Bytes::new(),
+            is_below_root: false,
+            is_retried: true,
+            server: None,
+        }
     }
 
     pub(crate) fn delete(path: String) -> Self {
-        Self { method: Method::DELETE, path, body: Bytes::new() }
+        Self { method: Method::DELETE, ..Self::get(path) }
     }
 
     pub(crate) fn with_body(method: Method, path: String, body: &impl Serialize) -> Self {
-        Self { method, path, body: serde_json::to_vec(body).expect("bodies have only string keys").into() }
+        Self {
+            method,
+            body: serde_json::to_vec(body).expect("bodies have only string keys").into(),
+            ..Self::get(path)
+        }
+    }
+
+    pub(crate) fn below_root(self) -> Self {
+        Self { is_below_root: true, ..self }
+    }
+
+    pub(crate) fn once(self) -> Self {
+        Self { is_retried: false, ..self }
+    }
+
+    pub(crate) fn once_at(self, server: usize) -> Self {
+        Self { server: Some(server), ..self.once() }
     }
 
     /// Returns the change that the request makes. It follows from the request itself, so that no caller can omit it.
@@ -95,6 +123,7 @@ struct Server {
     url: RegistryUrl,
     login: Login,
     has_demanded_login: AtomicBool,
+    idle: IdleConnections,
 }
 
 /// Servers of one registry with their settings.
@@ -105,6 +134,7 @@ pub(crate) struct Transport {
     /// Index of the server that has answered last.
     preferred: AtomicUsize,
     tls: Option<Tls>,
+    proxy: Option<Address>,
     token: tokio::sync::Mutex<Option<Token>>,
 }
 
@@ -116,11 +146,22 @@ impl Transport {
                 url: url.clone(),
                 login: Login::of(url, options)?,
                 has_demanded_login: AtomicBool::new(false),
+                idle: IdleConnections::default(),
             })
         };
         let tls =
             urls.iter().any(RegistryUrl::is_tls).then(|| Tls::prepare(&tls_options(options))).transpose();
+        let proxy = match (options.registry.proxy_host.clone(), options.registry.proxy_port) {
+            (Some(host), Some(port)) => Some(Address { host, port }),
+            (None, None) => None,
+            _ => {
+                let message =
+                    "an HTTP proxy needs both schema.registry.proxy.host and schema.registry.proxy.port";
+                return Err(Error::new(ErrorKind::Config, message));
+            }
+        };
         Ok(Self {
+            proxy,
             options: options.clone(),
             servers: urls.iter().map(server).collect::<Result<_, Error>>()?,
             preferred: AtomicUsize::new(0),
@@ -131,8 +172,25 @@ impl Transport {
 
     /// Returns the time limit of a call that starts now.
     pub(crate) fn time_limit(&self) -> TimeLimit {
-        let total = self.options.timeout.min(MAX_TIMEOUT);
+        self.time_limit_within(MAX_TIMEOUT)
+    }
+
+    /// Returns the time limit of a call that starts now, and may take at most this long.
+    pub(crate) fn time_limit_within(&self, longest: Duration) -> TimeLimit {
+        let total = self.options.timeout.min(longest);
         TimeLimit { end: Instant::now() + self.options.deadline.limit(total), total }
+    }
+
+    /// Names the login that a server gets, such as `without a login`.
+    pub(crate) fn describe_login(&self, index: usize) -> String {
+        let server = &self.servers[index];
+        match &server.login {
+            Login::Own(_, property) => format!("with the login of {property}"),
+            Login::OfBrokers(_) if server.has_demanded_login.load(Ordering::Relaxed) => {
+                "with the login of the brokers".to_owned()
+            }
+            _ => "without a login".to_owned(),
+        }
     }
 
     /// Sends a request and parses the response. `action` completes "cannot" in errors.
@@ -157,13 +215,16 @@ impl Transport {
             let admitted = self.options.guard.check(operation);
             admitted.map_err(|refusal| Error::new(ErrorKind::Refused, refusal.to_string()))?;
         }
-        let (count, first) = (self.servers.len(), self.preferred.load(Ordering::Relaxed));
+        let (count, first) = match call.server {
+            Some(index) => (1, index),
+            None => (self.servers.len(), self.preferred.load(Ordering::Relaxed)),
+        };
         let (mut pauses, mut may_have_been_done) = (PAUSES_MS.into_iter().map(Duration::from_millis), false);
-        let mut waited = vec![Duration::ZERO; count];
+        let mut waited = vec![Duration::ZERO; self.servers.len()];
         loop {
             let mut failures = Vec::new();
             for turn in 0..count {
-                let index = (first + turn) % count;
+                let index = (first + turn) % self.servers.len();
                 // A server that hangs must leave time for the others. The last one may use all of it.
                 let wait = match u32::try_from(count - turn).unwrap_or(u32::MAX) {
                     1 => limit.left(),
@@ -189,7 +250,7 @@ impl Transport {
                 }
             }
             may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
-            match pauses.next() {
+            match pauses.next().filter(|_| call.is_retried) {
                 Some(pause) if limit.left() > 2 * pause && failures.iter().any(Error::is_temporary) => {
                     sleep(pause).await
                 }
@@ -206,36 +267,64 @@ impl Transport {
             }
             _ => None,
         };
-        let mut response = self.exchange(&server.url, call, credentials).await?;
+        let mut response = self.exchange(server, call, credentials).await?;
         if let (StatusCode::UNAUTHORIZED, None, Login::OfBrokers(of_brokers)) =
             (response.status(), credentials, &server.login)
         {
             server.has_demanded_login.store(true, Ordering::Relaxed);
-            response = self.exchange(&server.url, call, Some(of_brokers)).await?;
+            response = self.exchange(server, call, Some(of_brokers)).await?;
         }
         if response.status().is_success() {
             Ok(response.into_body())
         } else {
-            Err(rejection(server, &response))
+            Err(rejection(&server.url, &server.login, &response))
         }
     }
 
     async fn exchange(
         &self,
-        url: &RegistryUrl,
+        Server { url, idle, .. }: &Server,
         call: &Call,
         credentials: Option<&Credentials>,
     ) -> Result<Response<Bytes>, Error> {
+        let request = self.request(url, call, credentials).await?;
+        let tls = self.tls.as_ref().filter(|_| url.is_tls());
+        let keep = |(response, connection): (Response<Bytes>, Option<HttpConnection>)| {
+            if let Some(connection) = connection {
+                idle.keep(connection);
+            }
+            response
+        };
+        // The server may just have closed an idle connection. That would leave the outcome of a change unknown.
+        if call.operation().is_none()
+            && let Some(connection) = idle.take()
+            && let Ok(sent) = connection.send(request.clone(), tls, MAX_RESPONSE_BYTES).await
+        {
+            return Ok(keep(sent));
+        }
+        let (address, failed) = (address_of(&url.uri), |error| without_response(url, error));
+        let opened = HttpConnection::open(&address, tls, &self.options.tunnel, self.proxy.as_ref()).await;
+        opened.map_err(failed)?.send(request, tls, MAX_RESPONSE_BYTES).await.map(keep).map_err(failed)
+    }
+
+    async fn request(
+        &self,
+        url: &RegistryUrl,
+        call: &Call,
+        credentials: Option<&Credentials>,
+    ) -> Result<Request<Bytes>, Error> {
+        let url = url.to_string();
+        let url = apicurio::root_of(&url).filter(|_| call.is_below_root).unwrap_or(&url);
         let mut request = Request::builder()
             .method(call.method.clone())
             .uri(format!("{url}{}", call.path))
             .header(ACCEPT, format!("{MEDIA_TYPE}, application/json"))
-            .header(USER_AGENT, concat!("kr/", env!("CARGO_PKG_VERSION")));
+            .header(USER_AGENT, user_agent(&self.options.client_id));
         let registry = &self.options.registry;
         for (name, value) in [
             (CONTENT_TYPE.as_str(), (!call.body.is_empty()).then_some(MEDIA_TYPE)),
             ("target-sr-cluster", registry.logical_cluster.as_deref()),
-            ("confluent-identity-pool-id", registry.identity_pool.as_deref()),
+            ("confluent-identity-pool-id", identity_pool(&self.options, credentials)),
         ] {
             request = value.into_iter().fold(request, |request, value| request.header(name, value));
         }
@@ -243,12 +332,7 @@ impl Transport {
             request = request.header(AUTHORIZATION, self.authorization(credentials).await?);
         }
         let request = request.body(call.body.clone());
-        let request = request
-            .map_err(|error| Error::new(ErrorKind::Config, format!("the request is invalid: {error}")))?;
-        let tls = self.tls.as_ref().filter(|_| url.is_tls());
-        http::send(request, tls, &self.options.tunnel, MAX_RESPONSE_BYTES)
-            .await
-            .map_err(|error| without_response(url, error))
+        request.map_err(|error| Error::new(ErrorKind::Config, format!("the request is invalid: {error}")))
     }
 
     async fn authorization(&self, credentials: &Credentials) -> Result<HeaderValue, Error> {
@@ -276,130 +360,11 @@ impl Transport {
     }
 }
 
-const CHECK_URL: &str = "check scheme, port and path of schema.registry.url";
-
-fn shortened(message: &str) -> String {
-    kr_text::shorten::shorten(message, MAX_MESSAGE_CHARS)
-}
-
-fn timed_out(url: &RegistryUrl, after: Duration) -> Error {
-    let message = format!("the schema registry {url} did not respond within {}", show_duration(after));
-    Error::new(ErrorKind::TimedOut, message)
-        .with_hint("check the registry, or allow more time with --timeout")
-        .with_unknown_outcome()
-}
-
-/// Joins the errors of all servers.
-fn combined(failures: Vec<Error>) -> Error {
-    let join = |first: Error, next: Error| Error {
-        message: format!("{}; {}", first.message, next.message),
-        ..first
-    };
-    failures
-        .into_iter()
-        .reduce(join)
-        .unwrap_or_else(|| Error::new(ErrorKind::Config, "schema.registry.url is empty"))
-}
-
-fn without_response(url: &RegistryUrl, error: HttpError) -> Error {
-    match error {
-        HttpError::Connect(reason) => {
-            let message = format!("the schema registry {url} is unreachable: {reason}");
-            Error::new(ErrorKind::Unreachable, message)
-                .with_hint("check schema.registry.url, and that the registry is running")
-        }
-        HttpError::Tls(error) => {
-            let (kind, hint) = match &error {
-                SecurityError::Interrupted { .. } => (ErrorKind::Unreachable, None),
-                SecurityError::ClosedDuringTls => {
-                    (ErrorKind::Unreachable, Some("if the registry has no TLS, use http://"))
-                }
-                SecurityError::NoTls { .. } => {
-                    (ErrorKind::Tls, Some("if the registry has no TLS, use http://"))
-                }
-                SecurityError::CertificateRefused { .. } => (
-                    ErrorKind::NotAuthenticated,
-                    Some("set schema.registry.ssl.keystore.location to a client certificate that it trusts"),
-                ),
-                SecurityError::UnknownAuthority { .. } | SecurityError::OtherAuthority { .. } => (
-                    ErrorKind::Tls,
-                    Some("set schema.registry.ssl.truststore.location to a file with that authority"),
-                ),
-                SecurityError::WrongHost { .. } => {
-                    (ErrorKind::Tls, Some("use a host name from the certificate in schema.registry.url"))
-                }
-                _ => (ErrorKind::Tls, None),
-            };
-            Error {
-                kind,
-                message: format!("the schema registry {url}: {}", error.describe_for("the registry")),
-                hint: hint.map(str::to_owned),
-                may_have_been_done: matches!(error, SecurityError::Interrupted { .. }),
-            }
-        }
-        HttpError::Interrupted(reason) => {
-            let message = format!("the schema registry {url} sent no complete response: {reason}");
-            Error::new(ErrorKind::Unreachable, message).with_hint(CHECK_URL).with_unknown_outcome()
-        }
-        HttpError::NotHttp => {
-            let hint = if url.is_tls() {
-                CHECK_URL
-            } else {
-                "if the registry has TLS, use https://; also check the port"
-            };
-            Error::new(ErrorKind::InvalidResponse, format!("the response of {url} is not HTTP"))
-                .with_hint(hint)
-        }
-        error @ HttpError::TooLarge(_) => {
-            Error::new(ErrorKind::InvalidSchema, format!("the schema registry {url}: {error}"))
-                .with_unknown_outcome()
-        }
-    }
-}
-
-fn rejection(server: &Server, response: &Response<Bytes>) -> Error {
-    let (url, status) = (&server.url, response.status());
-    let body: Option<ErrorBody> = serde_json::from_slice(response.body()).ok();
-    let detail =
-        body.as_ref().map(|body| format!(": {} (error {})", shortened(&body.message), body.error_code));
-    let answered = |kind| {
-        Error::new(
-            kind,
-            format!("the schema registry {url} answered {status}{}", detail.as_deref().unwrap_or_default()),
-        )
-    };
-    match (status, &body) {
-        (StatusCode::UNAUTHORIZED, _) => {
-            answered(ErrorKind::NotAuthenticated).with_hint(server.login.advice())
-        }
-        (StatusCode::FORBIDDEN, _) => {
-            answered(ErrorKind::Forbidden).with_hint("check the rights of this user in the registry")
-        }
-        (StatusCode::TOO_MANY_REQUESTS, _) => answered(ErrorKind::Failing),
-        _ if http::is_temporary(status) => answered(ErrorKind::Failing).with_unknown_outcome(),
-        _ if status.is_redirection() => {
-            let location = response
-                .headers()
-                .get(LOCATION)
-                .and_then(|value| value.to_str().ok())
-                .unwrap_or("another URL");
-            let hint = format!(
-                "it redirects to {}; redirects are not followed, so correct schema.registry.url",
-                redact(location)
-            );
-            answered(ErrorKind::InvalidResponse).with_hint(hint)
-        }
-        (_, Some(body)) if body.error_code != code::UNKNOWN_PATH => {
-            let message = format!("{} (error {})", shortened(&body.message), body.error_code);
-            Error::new(ErrorKind::Rejected(body.error_code), message)
-        }
-        (_, Some(_))
-        | (StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED | StatusCode::NOT_IMPLEMENTED, None) => {
-            answered(ErrorKind::Rejected(code::UNKNOWN_PATH))
-                .with_hint(format!("{CHECK_URL}; the registry may also lack this feature"))
-        }
-        (_, None) => answered(ErrorKind::InvalidResponse).with_hint(CHECK_URL),
-    }
+/// Returns the header `User-Agent`. It starts with a client id that the user has set, if the header allows its characters.
+fn user_agent(client_id: &str) -> String {
+    let own = concat!("kr/", env!("CARGO_PKG_VERSION"));
+    let is_token = client_id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    if is_token && !["", "kr"].contains(&client_id) { format!("{client_id} {own}") } else { own.to_owned() }
 }
 
 #[cfg(test)]

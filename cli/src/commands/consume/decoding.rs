@@ -6,54 +6,49 @@ use std::sync::Arc;
 
 use kr_records::decode::TOPICS;
 use kr_records::output::RecordOutput;
-use kr_records::schemas::{DecoderOptions, FixedSchema, RecordDecoder, RecordField, SchemaChoice};
-use kr_schema::Message;
-use kr_text::causes::with_causes;
+use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
+use crate::record_options::schemas::DecodeFlags;
 
 /// Returns true if `--decode` refers to Kafka's internal records and not to schemas.
 pub fn is_internal(args: &ConsumeArgs, topics: &[Arc<str>]) -> bool {
     args.decode && topics.iter().any(|topic| TOPICS.contains(&&**topic))
 }
 
-/// Returns the decoder that the arguments select.
-pub async fn decoder(args: &ConsumeArgs, context: &mut Context) -> Result<RecordDecoder, CliError> {
-    let schemas = &args.schemas;
-    schemas.check(false)?;
-    let is_requested = args.decode || schemas.names_schema() || schemas.has_style();
-    let registry = if schemas.names_schema() {
-        context.registry()?
-    } else if is_requested {
-        let hint = "or name a local schema with --value-schema FILE";
-        Some(context.required_registry().map_err(|error| error.hint(hint))?)
-    } else if context.io.stdout_is_terminal && !args.raw {
-        context.registry().unwrap_or_else(|error| {
-            context.warn(&format!("warning: records are not decoded: {}", with_causes(&error)));
-            None
-        })
-    } else {
-        None
-    };
-    let mut options = DecoderOptions {
-        registry,
-        style: schemas.style(),
-        expects_schemas: args.decode,
-        retries: args.follow,
-        ..DecoderOptions::default()
-    };
-    for field in RecordField::BOTH {
-        let schema = match schemas.load(field, context).await? {
-            Some(SchemaChoice::File(file)) => file.schema,
-            Some(SchemaChoice::Registered(named)) => named.schema,
-            _ => continue,
-        };
-        let message = schemas.message(field).map_or(Ok(Message::default()), |name| schema.message(name));
-        let message = message.map_err(|error| CliError::usage(format!("--{field}-message: {error}")))?;
-        options.fixed[field] = Some(FixedSchema { schema, message });
+/// Gives the output the decoder that the arguments select. Without one, `--key` still finds keys that have a schema.
+pub async fn prepare(
+    args: &ConsumeArgs,
+    topics: &[Arc<str>],
+    output: &mut RecordOutput,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let flags = DecodeFlags { decode: args.decode, raw: args.raw };
+    let options = args.schemas.decoder_options(flags, context.io.stdout_is_terminal, context).await?;
+    let options = DecoderOptions { retries: args.follow, ..options };
+    let needs_keys =
+        args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.names_schema();
+    if needs_keys && let Some(registry) = context.optional_registry() {
+        for topic in topics {
+            match registry.has_subject(&RecordField::Key.subject(topic)).await {
+                Ok(true) => {
+                    output.find_key_with(RecordDecoder::new(DecoderOptions {
+                        registry: Some(registry),
+                        ..options
+                    }));
+                    return Ok(());
+                }
+                Err(error) if error.is_unavailable() => {
+                    context.warn(&format!("warning: --key compares only stored bytes: {error}"));
+                    break;
+                }
+                Ok(false) | Err(_) => {}
+            }
+        }
     }
-    Ok(RecordDecoder::new(options))
+    output.decoder = RecordDecoder::new(options);
+    Ok(())
 }
 
 /// Prints a summary of the records that were not decoded, and says how to decode them if it was not tried.
@@ -61,9 +56,7 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
     let undecoded = &output.undecoded;
     // An unavailable registry was reported when it failed.
     if undecoded.count > 0 && output.decoder.outage().is_none() {
-        let (count, first) =
-            (counted(undecoded.count, "record"), if undecoded.count > 1 { ", first" } else { ":" });
-        context.warn(&format!("warning: cannot decode {count}{first} {}", undecoded.first));
+        context.warn(&format!("warning: {undecoded}"));
     }
     if undecoded.has_decoded_value && undecoded.stored_values > 0 {
         let count = counted(undecoded.stored_values, "value");

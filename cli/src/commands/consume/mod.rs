@@ -25,7 +25,7 @@ use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
 use kr_records::log_position::{check_offset, may_be_time};
-use kr_records::output::{RecordOutput, RecordSelection};
+use kr_records::output::{RecordOutput, RecordSelection, WantedKey};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
@@ -97,7 +97,7 @@ pub struct ConsumeArgs {
     /// Only print records that match, such as `key == "a" && value.amount > 10`
     #[arg(long = "where", value_name = "EXPR")]
     pub(super) condition: Option<String>,
-    /// Only print records with this key; reads only the partition of the key
+    /// Only print records with this key; reads only the partition of the key, unless keys have a schema
     #[arg(long, value_name = "KEY")]
     pub(super) key: Option<String>,
     /// Partitioner of the producer that wrote the --key; random searches all partitions
@@ -310,14 +310,14 @@ async fn start(
     let is_internal = decoding::is_internal(args, topics);
     let layout = layout::record_layout(args, is_internal, context.io.stdout_is_terminal)?;
     let selection = RecordSelection {
-        key: args.key.clone(),
+        key: args.key.clone().map(WantedKey::new),
         filter,
         limit: args.count,
         partition_limit: args.per_partition,
     };
     let mut output = RecordOutput::new(layout, selection, args.rate.map(RateLimiter::new));
     if !is_internal {
-        output.decoder = decoding::decoder(args, context).await?;
+        decoding::prepare(args, topics, &mut output, context).await?;
     }
     let mut run = Run::new(output, args.follow, args.commit || args.share.is_some());
     for topic in topics.iter().filter(|_| args.key.is_some()) {

@@ -10,8 +10,7 @@ use kr_client::{
     Chunk, ConsumedRecord, Consumer, ErrorClass, ErrorCode, GroupConsumer, GroupEvent, ReadEvent, RecordRef,
 };
 use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordOutput};
-use kr_records::schemas::RecordField;
-use kr_schema::SchemaId;
+use kr_records::schemas::MissingSchema;
 use kr_text::causes::with_causes;
 use kr_wire::ids::Offset;
 
@@ -110,11 +109,7 @@ impl Run {
         Ok(())
     }
 
-    async fn load_schema(
-        &mut self,
-        schema: (RecordField, SchemaId),
-        context: &mut Context,
-    ) -> Result<(), CliError> {
+    async fn load_schema(&mut self, schema: MissingSchema, context: &mut Context) -> Result<(), CliError> {
         self.output.decoder.load(schema).await.or_else(|error| self.lose_registry(error, context))
     }
 
@@ -140,7 +135,7 @@ impl Run {
     /// Loads a schema while sending the heartbeats of a group member. Gives up if it loses its partitions.
     async fn load_with_heartbeats(
         &mut self,
-        schema: (RecordField, SchemaId),
+        schema: MissingSchema,
         mut member: Option<&mut GroupConsumer>,
         context: &mut Context,
     ) -> Result<(), CliError> {

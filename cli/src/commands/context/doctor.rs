@@ -1,7 +1,8 @@
-//! `kr context doctor`: tests each step of a connection to all configured and advertised brokers, and reports the
+//! `kr context doctor`: tests each step of a connection to all configured and advertised brokers, and the schema registry. Reports the
 //! failed step with its reason. Changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Options;
@@ -39,7 +40,7 @@ struct Broker {
     address: String,
     /// Id of the node; null for a bootstrap address that no broker advertises.
     node: Option<i32>,
-    /// `bootstrap` or `advertised`.
+    /// `bootstrap`, `advertised`, or `registry` for a server of the schema registry.
     named_by: String,
     steps: Vec<StepRow>,
     /// Certificate chain that the broker presented, its own certificate first; empty without TLS.
@@ -50,7 +51,7 @@ struct Broker {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct StepRow {
-    /// `dns`, `tcp`, `tls`, `sasl`, `api-versions` or `metadata`.
+    /// `dns`, `tcp`, `tls`, `sasl`, `api-versions`, `metadata` or `subjects`.
     step: String,
     ok: bool,
     took_ms: u64,
@@ -175,6 +176,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         first.findings.extend(tunnel_advice::shared_targets(&advertised, &options.tunnel));
     }
     let advice = advice(&rows, &advertised, &reached, &options, context);
+    rows.extend(registry_rows(context).await);
     let is_sick = rows.iter().any(|row| !row.findings.is_empty());
     let hints: Vec<String> = rows
         .iter()
@@ -191,6 +193,35 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("hint: {hint}"));
     }
     Ok(if is_sick { Exit::CONDITION } else { exit })
+}
+
+/// Tests the servers of the schema registry, if there is one.
+async fn registry_rows(context: &mut Context) -> Vec<Broker> {
+    let row = |address: String, took: Duration, outcome: Result<String, CliError>| {
+        let (ok, detail, hint) = match outcome {
+            Ok(detail) => (true, detail, None),
+            Err(error) => (false, with_causes(&error), error.hints.first().cloned()),
+        };
+        let findings = Vec::from_iter((!ok).then(|| format!("schema registry: {detail}")));
+        let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
+        let steps = vec![StepRow { step: "subjects".to_owned(), ok, took_ms, detail, hint }];
+        Broker {
+            address,
+            node: None,
+            named_by: "registry".to_owned(),
+            steps,
+            certificates: Vec::new(),
+            findings,
+        }
+    };
+    match context.registry() {
+        Ok(Some(registry)) => {
+            let probes = registry.probe().await.into_iter();
+            probes.map(|probe| row(probe.url, probe.took, probe.outcome.map_err(CliError::from))).collect()
+        }
+        Ok(None) => Vec::new(),
+        Err(error) => vec![row(kr_client::options::registry::URL.to_owned(), Duration::ZERO, Err(error))],
+    }
 }
 
 /// Suggests a tunnel if the cluster answers but its advertised addresses cannot be reached.

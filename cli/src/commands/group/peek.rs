@@ -5,20 +5,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
-use kr_client::{Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
+use kr_records::output::Undecoded;
+use kr_records::schemas::{Decoded, Fields, RecordDecoder};
 use kr_text::local_time::show_time;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
+use serde_json::Value;
 
 use crate::commands::prelude::*;
+use crate::output::Format;
+use crate::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
 
 const EXAMPLES: &str = "\
 Examples:
   kr group peek billing
-  kr group peek billing -t orders:3 -B 0 -A 1 -o json";
+  kr group peek billing -t orders:3 -B 0 -A 1 --decode -o json";
 
 /// Arguments of `kr group peek`.
 #[derive(Debug, Args)]
@@ -36,6 +41,14 @@ pub struct PeekArgs {
     /// Number of offsets to show from the committed offset on
     #[arg(short = 'A', long, value_name = "N", default_value_t = 3)]
     after: u32,
+    /// Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe or with -o json
+    #[arg(long, help_heading = HEADING)]
+    decode: bool,
+    /// Show the stored bytes, also at a terminal
+    #[arg(long, help_heading = HEADING, conflicts_with_all = ["decode", "value_schema", "key_schema", "json_style"])]
+    raw: bool,
+    #[command(flatten)]
+    schemas: RecordSchemaArgs,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -49,15 +62,23 @@ struct NextRecordRow {
     next: bool,
     /// Milliseconds since 1970; null when the producer gave none.
     timestamp: Option<i64>,
-    /// Text, or `{"base64": ".."}`; null when it has none.
-    key: Option<serde_json::Value>,
-    /// Text, or `{"base64": ".."}`; null for a tombstone.
-    value: Option<serde_json::Value>,
+    /// Text, which is JSON if the key was decoded, or `{"base64": ".."}`; null when it has none.
+    key: Option<Value>,
+    /// Text, which is JSON if the value was decoded, or `{"base64": ".."}`; null for a tombstone.
+    value: Option<Value>,
 }
 
-fn data_cell(data: Option<&serde_json::Value>) -> Cell {
+/// Returns a key or value for a row. Decoded JSON stays text, which keeps all digits of its decimals.
+fn shown_data(stored: &[u8], decoded: &Decoded) -> Value {
+    match (decoded.json(), decoded.text()) {
+        (None, Some(failure)) => serde_json::from_slice(failure).unwrap_or_default(),
+        (json, _) => record_json::data(json.unwrap_or(stored)),
+    }
+}
+
+fn data_cell(data: Option<&Value>) -> Cell {
     match data {
-        Some(serde_json::Value::String(text)) => Cell::text(text),
+        Some(Value::String(text)) => Cell::text(text),
         other => Cell::text_or_dash(other.map(ToString::to_string)),
     }
 }
@@ -88,6 +109,10 @@ published!(NextRecordRow, "group peek");
 
 /// Runs `kr group peek`.
 pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let flags = DecodeFlags { decode: args.decode, raw: args.raw };
+    let is_for_people =
+        context.io.stdout_is_terminal && matches!(context.view.format, Format::Table | Format::Wide);
+    let mut decoder = RecordDecoder::new(args.schemas.decoder_options(flags, is_for_people, context).await?);
     let client = context.client().await?;
     let mut report = Report::default();
     let committed = committed(&client, args, &mut report.failures).await?;
@@ -122,7 +147,14 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
             spans.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
         }
     }
-    report.items = rows(&client, spans, &committed, &mut report.failures).await?;
+    let records = read(&client, spans, &mut report.failures).await?;
+    let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
+    if undecoded.count > 0 && decoder.outage().is_none() {
+        context.warn(&format!("warning: {undecoded}"));
+    }
+    if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
+        context.note("hint: values start with a schema id; use --decode to show their fields");
+    }
     context.show(&report)
 }
 
@@ -150,47 +182,63 @@ async fn committed(
     Ok(committed)
 }
 
-async fn rows(
+/// Returns the records in these ranges, ordered by partition and offset.
+async fn read(
     client: &Client,
     spans: Vec<OffsetRange>,
-    committed: &BTreeMap<TopicPartition, i64>,
     failures: &mut Vec<Failure>,
-) -> Result<Vec<NextRecordRow>, CliError> {
+) -> Result<Vec<ConsumedRecord>, CliError> {
     let options =
         ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() };
     let mut consumer = Consumer::new(client, options);
     consumer.assign(spans);
-    let mut rows = Vec::new();
+    let mut found = Vec::new();
     while let Some(event) = consumer.next_event().await? {
         let (topic_partition, records) = match event {
             ReadEvent::Records(chunk) => (chunk.topic_partition.clone(), chunk.to_records()),
             ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
             _ => continue,
         };
-        let records = records.unwrap_or_else(|error| {
+        found.extend(records.unwrap_or_else(|error| {
             failures.push(Failure::of(topic_partition.to_string(), &error));
             consumer.finish(&topic_partition);
             Vec::new()
-        });
-        let at = committed.get(&topic_partition).copied().unwrap_or(0);
-        for record in records {
-            rows.push(NextRecordRow {
-                topic: record.topic.to_string(),
-                partition: record.partition.0,
-                offset: record.offset.0,
-                done: record.offset.0 < at,
-                next: false,
-                timestamp: record.timestamp_ms,
-                key: record.key.as_deref().map(record_json::data),
-                value: record.value.as_deref().map(record_json::data),
-            });
+        }));
+    }
+    found.order_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
+    Ok(found)
+}
+
+/// Decodes the records, and adds their rows to the report. Returns those that could not be decoded.
+async fn add_rows(
+    records: &[ConsumedRecord],
+    committed: &BTreeMap<TopicPartition, i64>,
+    decoder: &mut RecordDecoder,
+    report: &mut Report<NextRecordRow>,
+) -> Undecoded {
+    let (mut undecoded, mut continued) = (Undecoded::default(), BTreeSet::new());
+    for record in records {
+        let view = record.borrow();
+        while let Some(schema) = decoder.missing(&view, Fields::BOTH) {
+            if let Err(error) = decoder.load(schema).await {
+                report.failures.push(Failure::of_registry("schema registry", &error));
+            }
         }
+        let decoded = decoder.decode(&view, Fields::BOTH);
+        undecoded.add(&view, decoded);
+        let partition = TopicPartition::new(record.topic.clone(), record.partition);
+        let done = record.offset.0 < committed.get(&partition).copied().unwrap_or(0);
+        report.items.push(NextRecordRow {
+            topic: record.topic.to_string(),
+            partition: record.partition.0,
+            offset: record.offset.0,
+            done,
+            // There may be no record at the committed offset. The group continues with the next existing one.
+            next: !done && continued.insert(partition),
+            timestamp: record.timestamp_ms,
+            key: record.key.as_deref().map(|key| shown_data(key, &decoded.key)),
+            value: record.value.as_deref().map(|value| shown_data(value, &decoded.value)),
+        });
     }
-    rows.order_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
-    // There may be no record at the committed offset. The group continues with the next existing one.
-    let mut seen = BTreeSet::new();
-    for row in rows.iter_mut().filter(|row| !row.done) {
-        row.next = seen.insert((row.topic.clone(), row.partition));
-    }
-    Ok(rows)
+    undecoded
 }

@@ -15,7 +15,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr schema check orders-value order.avsc
   kr schema check orders-value order.proto -I proto --level full-transitive
-  kr schema check old/order.avsc new/order.avsc
+  git show main:order.avsc | kr schema check - order.avsc
 
 Exits with 3 if the new schema is incompatible. Files alone need no registry.";
 
@@ -23,7 +23,7 @@ Exits with 3 if the new schema is incompatible. Files alone need no registry.";
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct CheckArgs {
-    /// A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema
+    /// A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema. - is standard input
     #[arg(value_name = "SCHEMA", required = true, num_args = 2..)]
     schemas: Vec<SchemaName>,
     /// Compatibility level [default: that of the subject, or BACKWARD with each earlier schema]
@@ -167,7 +167,11 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
             CliError::usage("the new schema must come last").hint("use `kr schema check SUBJECT FILE`")
         );
     }
-    let new = LoadedSchema::load(new, &args.files, context).await?;
+    let files = match earlier {
+        [SchemaName::Subject(subject, _)] => args.files.for_subject(subject),
+        _ => args.files.clone(),
+    };
+    let new = LoadedSchema::load(new, &files, context).await?;
     let (schema, _) = new.parse(context).await?;
     if matches!(new.origin, Origin::File { .. }) {
         schema.verify().map_err(|error| CliError::usage(format!("cannot use {}: {error}", new.label)))?;

@@ -160,7 +160,7 @@ async fn get(subject: Option<String>, context: &mut Context) -> Result<Exit, Cli
     let registry = context.required_registry()?;
     let (level, is_default) = match registry.own_level(subject.as_deref()).await? {
         Some(level) => (level, subject.is_none()),
-        None => (registry.own_level(None).await?.unwrap_or_default(), true),
+        None => (registry.inherited_level(subject.as_deref()).await?, true),
     };
     warn_if_missing(&registry, subject.as_deref(), context).await;
     context.show(&Report::of(vec![LevelRow { subject, level: level.name(), is_default }]))
@@ -181,8 +181,18 @@ async fn set(
         CompatibilityLevel { target, before: before.map(str::to_owned), after: after.map(str::to_owned) };
     let reviewed = change::review(context, Change::SetCompatibility(vec![planned]).into()).await?;
     let report = Report::of(vec![LevelChangeRow { subject: subject.clone(), before, after }]);
-    change::make(context, &reviewed, args, report, async |_, _| {
+    change::make(context, &reviewed, args, report, async |context, _| {
         registry.set_level(subject.as_deref(), level).await?;
+        // Apicurio 2 takes NONE as the removal of the level.
+        if let (Some(subject), Some(Level::None)) = (&subject, level)
+            && let Ok(kept) = registry.level(subject).await
+            && kept != Level::None
+        {
+            context.warn(&format!(
+                "warning: the registry has accepted NONE, but reports {} for \"{subject}\"",
+                kept.name()
+            ));
+        }
         let change = RegistryChange::Level {
             subject,
             before: before.map(str::to_owned),

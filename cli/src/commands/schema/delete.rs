@@ -109,6 +109,12 @@ impl SchemaDeleteRow {
                 missing.hint("to remove what is soft-deleted, use --permanent")
             });
         }
+        if !self.permanent && !registry.has_soft_deletion() {
+            let message =
+                format!("cannot soft-delete {}: this API of Apicurio only deletes permanently", self.target);
+            let hint = "use --permanent, or the path /apis/ccompat/v7 in schema.registry.url";
+            return Some(Failure::new("NO_SOFT_DELETION", &self.target, message).hint(hint));
+        }
         for number in &self.versions {
             let referrers = registry.referrers(&self.subject, *number).await.ok()?;
             if let Some(id) = referrers.iter().find(|id| earlier.iter().all(|row| !row.ids.contains(id))) {
@@ -123,7 +129,7 @@ impl SchemaDeleteRow {
 
     async fn send(&self, registry: &Registry) -> Result<(), Error> {
         let version = self.versions.first().copied().filter(|_| !self.is_whole);
-        if self.versions.iter().any(|number| self.live.contains(number)) {
+        if registry.has_soft_deletion() && self.versions.iter().any(|number| self.live.contains(number)) {
             registry.delete(&self.subject, version, false).await?;
         }
         if self.permanent {

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::topic::pattern::NamePattern;
-use kr_registry::{Deleted, Error, Registry, SubjectVersion, Version};
+use kr_registry::{Deleted, Error, Listing, Registry, SubjectVersion, Version};
 use tokio::task::JoinSet;
 
 use super::source::{failure, parse_subject, similar_subject};
 use crate::commands::prelude::*;
+use crate::output::Incomplete;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -92,7 +93,14 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         return context.show(&Report::of(rows));
     }
-    let mut subjects = registry.subjects(deleted).await?;
+    let Listing { items: mut subjects, may_be_cut } = registry.subjects(deleted).await?;
+    if may_be_cut {
+        let message = format!(
+            "subjects may be missing: the registry lists {} and has no further pages",
+            subjects.len()
+        );
+        context.note_incomplete(Incomplete { subject: "subjects".to_owned(), needs: None, message });
+    }
     subjects.retain(|subject| pattern.as_ref().is_none_or(|pattern| pattern.matches(subject)));
     let mut report = Report::default();
     if !args.versions && subjects.len() > PARALLEL_SUBJECTS {

@@ -24,7 +24,7 @@ pub struct RegisterArgs {
     /// Subject, such as orders-value for the values of the topic orders
     #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
     subject: String,
-    /// Schema file: Avro, Protobuf or JSON Schema
+    /// Schema file: Avro, Protobuf or JSON Schema; - is standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
@@ -85,7 +85,7 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         return Err(CliError::usage("the file must come last").hint("use `kr schema register SUBJECT FILE`"));
     }
     let registry = context.required_registry()?;
-    let (local, given) = args.files.load(&args.file, context).await?;
+    let (local, given) = args.files.for_subject(&args.subject).for_upload().load(&args.file, context).await?;
     let mut registration =
         Registration::plan(&registry, &args.subject, (&local, &given), args.normalize).await?;
     let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();

@@ -1,4 +1,4 @@
-//! `kr schema show`: shows a schema of the registry with its subject, id and references.
+//! `kr schema show`: shows a schema with its subject, id and references.
 
 use kr_records::schemas::SchemaName;
 use kr_registry::{Deleted, Version, VersionName};
@@ -18,7 +18,7 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ShowArgs {
-    /// SUBJECT for its latest version, SUBJECT@VERSION, or the id or GUID of a schema
+    /// SUBJECT for its latest version, SUBJECT@VERSION, the id or GUID of a schema, or a file
     #[arg(value_name = "SUBJECT")]
     schema: String,
     /// Print only the text of the schema
@@ -27,11 +27,13 @@ pub struct ShowArgs {
     /// Also find a version that is soft-deleted
     #[arg(long)]
     deleted: bool,
+    #[command(flatten)]
+    files: FileArgs,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct SchemaDescription {
-    /// Subject that was asked for; null for an id.
+    /// Subject that was asked for; null for an id or a file.
     subject: Option<String>,
     version: Option<i32>,
     /// Id of the schema; null if it was asked for by its GUID.
@@ -98,22 +100,32 @@ fn write_lines(text: &str, page: &mut Page) {
     text.lines().for_each(|line| page.line(&line.replace('\t', "    ")));
 }
 
+/// Parses the name. Imports are registered under their paths, so a path means a file only if no subject has that name.
+async fn resolve(text: &str, context: &mut Context) -> Result<SchemaName, CliError> {
+    let name = text.parse().map_err(CliError::usage)?;
+    let SchemaName::File(path) = &name else { return Ok(name) };
+    let is_subject = match context.registry()? {
+        Some(registry) if text != "-" => {
+            !path.is_file() || !registry.versions(text, Deleted::Included).await?.is_empty()
+        }
+        _ => false,
+    };
+    Ok(if is_subject { SchemaName::Subject(text.to_owned(), Version::Latest) } else { name })
+}
+
 /// Runs `kr schema show`.
 pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.text && (context.view.format != Format::Table || context.watched.is_some()) {
         return Err(CliError::usage("--text does not work with -o or --watch"));
     }
-    // Only the registry is meant here, so a path is a subject.
-    let name = match args.schema.parse().map_err(CliError::usage)? {
-        SchemaName::File(_) => SchemaName::Subject(args.schema.clone(), Version::Latest),
-        name => name,
-    };
-    let registry = context.required_registry()?;
+    let name = resolve(&args.schema, context).await?;
+    args.files.check([&name])?;
     let LoadedSchema { origin, source, .. } = match &name {
         SchemaName::Subject(subject, version) if args.deleted => {
+            let registry = context.required_registry()?;
             LoadedSchema::of_version(registry.version_with(subject, *version, Deleted::Included).await?)
         }
-        name => LoadedSchema::load(name, &FileArgs::default(), context).await?,
+        name => LoadedSchema::load(name, &args.files, context).await?,
     };
     let lines = laid_out(source.format, &source.text);
     if args.text {
@@ -146,7 +158,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         Origin::Id(SchemaId::Number(id)) => {
             item.id = Some(id);
-            match registry.versions_of_id(id).await {
+            match context.required_registry()?.versions_of_id(id).await {
                 Ok(names) => item.used_by = Some(names.iter().map(VersionName::to_string).collect()),
                 Err(error) => context.warn(&format!("warning: {error}")),
             }

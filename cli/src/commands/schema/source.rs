@@ -13,8 +13,11 @@ use serde_json::Value;
 
 use crate::commands::prelude::*;
 
+/// Name of the file that stands for standard input.
+const STDIN: &str = "-";
+
 /// Options for reading schema files.
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct FileArgs {
     /// Directory with the files that a schema file refers to; may be repeated
     #[arg(short = 'I', long = "include", value_name = "DIR")]
@@ -25,6 +28,9 @@ pub struct FileArgs {
     /// Format of schema files [default: detected from name and content]
     #[arg(long = "type", value_enum, value_name = "FORMAT", ignore_case = true)]
     format: Option<FormatArg>,
+    /// True if the imports go to the registry.
+    #[arg(skip)]
+    is_for_upload: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -61,7 +67,21 @@ impl FileArgs {
         }
     }
 
-    /// Loads a file with its imports.
+    /// Returns the options for a schema of this subject, whose references are in its context.
+    pub fn for_subject(&self, parent: &str) -> Self {
+        let mut options = self.clone();
+        for (_, subject, _) in &mut options.references {
+            *subject = kr_registry::in_context_of(parent, subject);
+        }
+        options
+    }
+
+    /// Returns the options for a schema that is registered with its imports.
+    pub fn for_upload(self) -> Self {
+        Self { is_for_upload: true, ..self }
+    }
+
+    /// Loads a file, or standard input for `-`, with its imports.
     pub async fn load(
         &self,
         path: &Path,
@@ -81,7 +101,18 @@ impl FileArgs {
             FormatArg::Protobuf => Format::Protobuf,
             FormatArg::Json => Format::Json,
         });
-        match (Loader { includes: &self.includes, format, known: &given.imports }).load(path) {
+        let loader = Loader {
+            includes: &self.includes,
+            format,
+            known: &given.imports,
+            is_for_upload: self.is_for_upload,
+        };
+        let loaded = if path.as_os_str() == STDIN {
+            loader.load_bytes(path, read_stdin(context)?)
+        } else {
+            loader.load(path)
+        };
+        match loaded {
             Ok(local) => Ok((local, given)),
             Err(error @ FileError::Schema { error: SchemaError::MissingImport(_), .. }) => {
                 Err(CliError::from(error).hint("to take it from the registry, use --reference NAME=SUBJECT"))
@@ -89,6 +120,13 @@ impl FileArgs {
             Err(error) => Err(error.into()),
         }
     }
+}
+
+fn read_stdin(context: &mut Context) -> Result<Vec<u8>, CliError> {
+    let stdin =
+        context.io.stdin.take().ok_or_else(|| CliError::usage("standard input can be read only once"))?;
+    kr_text::file::read_stream(stdin)
+        .map_err(|error| CliError::failed("cannot read standard input").caused_by(error))
 }
 
 /// Origin of a schema.
@@ -139,7 +177,7 @@ impl LoadedSchema {
             SchemaName::File(path) => path,
         };
         let (local, given) = match files.load(path, context).await {
-            Err(error) if !path.exists() => {
+            Err(error) if !path.exists() && path.as_os_str() != STDIN => {
                 let subject = kr_text::shell::operand(&format!("{}@latest", path.display()));
                 let is_possible = context.config.has_registry() && path.is_relative();
                 return Err(if is_possible {
@@ -151,13 +189,13 @@ impl LoadedSchema {
             loaded => loaded?,
         };
         Ok(Self {
-            label: path.display().to_string(),
-            origin: Origin::File { has_local_imports: !local.imports.is_empty() },
-            source: SchemaSource {
-                format: local.schema.format(),
-                references: given.references,
-                text: local.text,
+            label: if path.as_os_str() == STDIN {
+                "standard input".to_owned()
+            } else {
+                path.display().to_string()
             },
+            origin: Origin::File { has_local_imports: !local.imports.is_empty() },
+            source: SchemaSource::new(local.schema.format(), given.references, local.text),
             local: Some((local.schema, [local.imports, given.imports].concat())),
         })
     }
@@ -168,7 +206,10 @@ impl LoadedSchema {
             return Ok(local.clone());
         }
         let registry = context.required_registry()?;
-        Ok((registry.parse(&self.source).await?, registry.imports(&self.source.references).await?))
+        Ok((
+            registry.parse(&self.source).await?,
+            registry.imports(&self.source.qualified_references()).await?,
+        ))
     }
 }
 
@@ -192,7 +233,7 @@ pub async fn find_version(
 
 /// Suggests a subject for one that does not exist, which may also be the name of a topic.
 pub async fn similar_subject(registry: &Registry, subject: &str) -> Option<String> {
-    let subjects = registry.subjects(Deleted::Hidden).await.ok()?;
+    let subjects = registry.subjects(Deleted::Hidden).await.ok()?.items;
     let of_topic =
         subjects.iter().map(String::as_str).find(|name| name.strip_suffix("-value") == Some(subject));
     let near = of_topic.or_else(|| nearest(subject, subjects.iter().map(String::as_str)))?;

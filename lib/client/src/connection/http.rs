@@ -1,15 +1,16 @@
-//! One HTTP/1.1 request on a connection of its own, through the tunnel of the client and with optional TLS. Token
-//! endpoints and schema registries use it. Callers set the time limit and decide about retries. Redirects are not
-//! followed.
+//! HTTP/1.1 requests through the tunnel of the client, with optional TLS and an optional HTTP proxy. Token endpoints and
+//! schema registries use it. Callers set the time limit and decide about retries. Redirects are not followed.
 
 use std::error::Error as _;
 use std::io;
 
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
+use hyper::client::conn::http1;
 use hyper::header::{HOST, HeaderValue};
 use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::dial::{Duplex, NotConnected, dial};
 use super::tls::Tls;
@@ -17,6 +18,9 @@ use crate::BoxFuture;
 use crate::options::secret::redact;
 use crate::options::{Address, Tunnel};
 use crate::security_error::SecurityError;
+
+/// Maximum size of the response of a proxy to `CONNECT`.
+const PROXY_RESPONSE_MAX_BYTES: usize = 16 << 10;
 
 /// Reason why a request has no response.
 #[derive(Debug, thiserror::Error)]
@@ -50,56 +54,132 @@ pub fn is_temporary(status: StatusCode) -> bool {
     matches!(status.as_u16(), 408 | 429 | 500 | 502..=504 | 506..)
 }
 
-/// Sends a request to the server of its absolute URL, and reads the whole response. `tls` is required for `https:`.
+/// Sends a request to the server of its absolute URL on a connection of its own, and reads the whole response. `tls` is
+/// required for `https:`.
 pub fn send<'a>(
-    mut request: Request<Bytes>,
+    request: Request<Bytes>,
     tls: Option<&'a Tls>,
     tunnel: &'a Tunnel,
     body_max_bytes: usize,
 ) -> BoxFuture<'a, Result<Response<Bytes>, HttpError>> {
     Box::pin(async move {
-        let url = std::mem::take(request.uri_mut());
-        tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");
-        *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
-        let host = url.authority().and_then(|authority| HeaderValue::from_str(authority.as_str()).ok());
-        request.headers_mut().extend(host.map(|host| (HOST, host)));
-        let address = address_of(&url);
-        let dialled = dial(&address, tunnel).await.map_err(|error| HttpError::Connect(error.to_string()))?;
-        let Some(tls) = tls else { return exchange(request, dialled.stream, None, body_max_bytes).await };
-        let handshake = tls.connect(dialled.stream, &address.host).map_err(HttpError::Tls)?;
-        let stream = handshake.await.map_err(|error| match NotConnected::reason_in(&error) {
-            Some(reason) => HttpError::Connect(reason),
-            None => HttpError::Tls(tls.explain(&error, true)),
-        })?;
-        exchange(request, Box::new(stream), Some(tls), body_max_bytes).await
+        let connection = HttpConnection::open(&address_of(request.uri()), tls, tunnel, None).await?;
+        Ok(connection.send(request, tls, body_max_bytes).await?.0)
     })
 }
 
+/// Connection to one server. It has no task, so it closes when it is dropped, or when the caller gives up on a request.
+pub struct HttpConnection {
+    sender: http1::SendRequest<Full<Bytes>>,
+    driver: http1::Connection<TokioIo<Box<dyn Duplex>>, Full<Bytes>>,
+    /// True if a proxy reads the requests, which needs their whole URL.
+    is_forwarded: bool,
+}
+
+impl std::fmt::Debug for HttpConnection {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("HttpConnection")
+    }
+}
+
+impl HttpConnection {
+    /// Connects to a server, or to an HTTP proxy for it. The tunnel applies to the first of these hops.
+    pub fn open<'a>(
+        address: &'a Address,
+        tls: Option<&'a Tls>,
+        tunnel: &'a Tunnel,
+        proxy: Option<&'a Address>,
+    ) -> BoxFuture<'a, Result<Self, HttpError>> {
+        Box::pin(async move {
+            let failed = |error: io::Error| match proxy {
+                Some(proxy) => HttpError::Connect(format!("HTTP proxy {proxy}: {error}")),
+                None => HttpError::Connect(error.to_string()),
+            };
+            let mut stream = dial(proxy.unwrap_or(address), tunnel).await.map_err(failed)?.stream;
+            if let Some(tls) = tls {
+                if proxy.is_some() {
+                    connect_through_proxy(&mut stream, address).await.map_err(failed)?;
+                }
+                let handshake = tls.connect(stream, &address.host).map_err(HttpError::Tls)?;
+                stream =
+                    Box::new(handshake.await.map_err(|error| match NotConnected::reason_in(&error) {
+                        Some(reason) => HttpError::Connect(reason),
+                        None => HttpError::Tls(tls.explain(&error, true)),
+                    })?);
+            }
+            let (sender, driver) =
+                http1::handshake(TokioIo::new(stream)).await.map_err(|error| explain(&error, tls))?;
+            Ok(Self { sender, driver, is_forwarded: proxy.is_some() && tls.is_none() })
+        })
+    }
+
+    /// Sends a request with an absolute URL, and reads the whole response. Also returns the connection if it is still open.
+    /// `tls` is that of [`HttpConnection::open`].
+    pub fn send(
+        self,
+        mut request: Request<Bytes>,
+        tls: Option<&Tls>,
+        body_max_bytes: usize,
+    ) -> BoxFuture<'_, Result<(Response<Bytes>, Option<Self>), HttpError>> {
+        let Self { mut sender, mut driver, is_forwarded } = self;
+        let url = request.uri().clone();
+        tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");
+        if !is_forwarded {
+            *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
+        }
+        let host = url.authority().and_then(|authority| HeaderValue::from_str(authority.as_str()).ok());
+        request.headers_mut().extend(host.map(|host| (HOST, host)));
+        Box::pin(async move {
+            let mut exchange = Box::pin(exchange(&mut sender, request, tls, body_max_bytes));
+            let ended = tokio::select! {
+                biased;
+                response = &mut exchange => {
+                    drop(exchange);
+                    return Ok((response?, Some(Self { sender, driver, is_forwarded })));
+                }
+                ended = &mut driver => ended,
+            };
+            drop(driver);
+            // A server may close abruptly after a complete response.
+            match (exchange.await, ended) {
+                (Err(_), Err(cause)) => Err(explain(&cause, tls)),
+                (response, _) => Ok((response?, None)),
+            }
+        })
+    }
+}
+
 async fn exchange(
+    sender: &mut http1::SendRequest<Full<Bytes>>,
     request: Request<Bytes>,
-    stream: Box<dyn Duplex>,
     tls: Option<&Tls>,
     body_max_bytes: usize,
 ) -> Result<Response<Bytes>, HttpError> {
     let explain = |error: hyper::Error| explain(&error, tls);
-    let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(explain)?;
-    let response = async {
-        let (head, body) = sender.send_request(request.map(Full::new)).await.map_err(explain)?.into_parts();
-        tracing::debug!(status = head.status.as_u16(), "answer");
-        match Limited::new(body, body_max_bytes).collect().await {
-            Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
-            Err(error) if error.is::<LengthLimitError>() => Err(HttpError::TooLarge(body_max_bytes)),
-            Err(error) => Err(HttpError::Interrupted(error.to_string())),
-        }
-    };
-    // No task is spawned, so that the connection closes when the caller gives up.
-    tokio::pin!(response);
-    tokio::select! {
-        biased;
-        response = &mut response => response,
-        // A server may close abruptly after a complete response.
-        Err(error) = connection => response.await.map_err(|_| explain(error)),
+    sender.ready().await.map_err(explain)?;
+    let (head, body) = sender.send_request(request.map(Full::new)).await.map_err(explain)?.into_parts();
+    tracing::debug!(status = head.status.as_u16(), "answer");
+    match Limited::new(body, body_max_bytes).collect().await {
+        Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
+        Err(error) if error.is::<LengthLimitError>() => Err(HttpError::TooLarge(body_max_bytes)),
+        Err(error) => Err(HttpError::Interrupted(error.to_string())),
+    }
+}
+
+/// Asks a proxy to pass the stream on to an address (RFC 9110, section 9.3.6).
+async fn connect_through_proxy(stream: &mut Box<dyn Duplex>, address: &Address) -> io::Result<()> {
+    stream.write_all(format!("CONNECT {address} HTTP/1.1\r\nHost: {address}\r\n\r\n").as_bytes()).await?;
+    stream.flush().await?;
+    // Bytes after the head belong to the server, so none may be read ahead.
+    let mut head = Vec::new();
+    while !head.ends_with(b"\r\n\r\n") && head.len() < PROXY_RESPONSE_MAX_BYTES {
+        head.push(stream.read_u8().await?);
+    }
+    let head = String::from_utf8_lossy(&head);
+    match head.strip_prefix("HTTP/").and_then(|rest| rest.lines().next()?.split_once(' ')) {
+        Some((_, status)) if status.starts_with('2') => Ok(()),
+        Some((_, status)) => Err(io::Error::other(format!("it answered {status}"))),
+        None => Err(io::Error::other("its response is not HTTP")),
     }
 }
 

@@ -39,6 +39,10 @@ pub struct RegistryOptions {
     pub logical_cluster: Option<String>,
     /// `bearer.auth.identity.pool.id`, for Confluent Cloud.
     pub identity_pool: Option<String>,
+    /// `schema.registry.proxy.host`: an HTTP proxy.
+    pub proxy_host: Option<String>,
+    /// `schema.registry.proxy.port`.
+    pub proxy_port: Option<u16>,
     /// Stores of `schema.registry.ssl.*`.
     pub tls: TlsOptions,
     /// `schema.registry.ssl.endpoint.identification.algorithm`, if it is set.

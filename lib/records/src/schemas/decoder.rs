@@ -1,7 +1,7 @@
 //! Decodes keys and values to JSON, for `kr consume` and for the search of `kr tui`.
 //!
 //! Decoding never waits. The caller asks for the [missing](RecordDecoder::missing) schema of a record, and
-//! [loads](RecordDecoder::load) it first. Each schema is requested once, whether the registry has it or not.
+//! [loads](RecordDecoder::load) it first. Each schema is requested once per topic, whether the registry has it or not.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -52,12 +52,22 @@ pub struct DecoderOptions {
     pub retries: bool,
 }
 
+/// Schema that a record needs. The same id can mean another schema in another topic, which has another schema context.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MissingSchema {
+    topic: Arc<str>,
+    field: RecordField,
+    id: SchemaId,
+}
+
+/// Schemas by topic, or the reasons why the registry did not provide them.
+type SchemasOfId = BTreeMap<Arc<str>, Result<Arc<Schema>, String>>;
+
 /// Decoder with the schemas that it has loaded, and the result for the last record.
 #[derive(Debug, Default)]
 pub struct RecordDecoder {
     options: DecoderOptions,
-    /// Schemas, or the reasons why the registry did not provide them.
-    schemas: BTreeMap<SchemaId, Result<Arc<Schema>, String>>,
+    schemas: BTreeMap<(RecordField, SchemaId), SchemasOfId>,
     unknown_ids: Fields<usize>,
     /// Last error of the registry with its time, unless it has answered since.
     outage: Option<(kr_registry::Error, Instant)>,
@@ -105,31 +115,43 @@ impl RecordDecoder {
     }
 
     /// Returns a schema that must be loaded before these fields of a record can be decoded.
-    pub fn missing(&self, record: &RecordRef<'_>, fields: Fields<bool>) -> Option<(RecordField, SchemaId)> {
+    pub fn missing(&self, record: &RecordRef<'_>, fields: Fields<bool>) -> Option<MissingSchema> {
         self.options.registry.as_ref()?;
         let is_paused = |(_, since): &(_, Instant)| !self.options.retries || since.elapsed() < RETRY_PAUSE;
         RecordField::BOTH.into_iter().find_map(|field| {
             let is_asked = self.options.fixed[field].is_none() && self.unknown_ids[field] < UNKNOWN_IDS_MAX;
             let data = field.of(record).filter(|_| fields[field] && is_asked)?;
             let id = frame(record, field, data).ok()?.id;
-            let is_missing = !self.schemas.contains_key(&id) && !self.outage.as_ref().is_some_and(is_paused);
-            (is_missing && !is_internal(record)).then_some((field, id))
+            let is_loaded =
+                self.schemas.get(&(field, id)).is_some_and(|topics| topics.contains_key(record.topic));
+            let is_missing = !is_loaded && !self.outage.as_ref().is_some_and(is_paused);
+            (is_missing && !is_internal(record)).then(|| MissingSchema {
+                topic: Arc::clone(record.topic),
+                field,
+                id,
+            })
         })
     }
 
     /// Requests a missing schema. Cancel safe.
     ///
     /// Fails if the records are not at fault: when the registry becomes unavailable, and when it first denies access.
-    pub async fn load(&mut self, (field, id): (RecordField, SchemaId)) -> Result<(), kr_registry::Error> {
+    pub async fn load(
+        &mut self,
+        MissingSchema { topic, field, id }: MissingSchema,
+    ) -> Result<(), kr_registry::Error> {
         let Some(registry) = &self.options.registry else { return Ok(()) };
-        let found = registry.schema(id).await;
+        let found = registry.schema(id, Some(&field.subject(&topic))).await;
         if let Some(error) = found.as_ref().err().filter(|error| error.is_unavailable()) {
             let is_new = self.outage.replace((error.clone(), Instant::now())).is_none();
             return if is_new { Err(error.clone()) } else { Ok(()) };
         }
         self.outage = None;
         self.unknown_ids[field] += usize::from(found.is_err());
-        self.schemas.insert(id, found.clone().map_err(|error| error.to_string()));
+        self.schemas
+            .entry((field, id))
+            .or_default()
+            .insert(topic, found.clone().map_err(|error| error.to_string()));
         match found {
             Err(error)
                 if error.class() == ErrorClass::Denied && field == RecordField::Value && !self.is_denied =>
@@ -177,7 +199,7 @@ impl RecordDecoder {
         }
         let expects_schema = self.options.expects_schemas && field == RecordField::Value;
         let reason = match frame {
-            Ok(frame) => match self.with_id(&frame, field) {
+            Ok(frame) => match self.with_id(&frame, record.topic, field) {
                 Ok(outcome) => return Ok(outcome),
                 Err(reason) => reason,
             },
@@ -194,9 +216,9 @@ impl RecordDecoder {
         if is_plain_key { Ok(Outcome::Stored) } else { Err(reason) }
     }
 
-    fn with_id(&mut self, frame: &Frame<'_>, field: RecordField) -> Result<Outcome, String> {
+    fn with_id(&mut self, frame: &Frame<'_>, topic: &str, field: RecordField) -> Result<Outcome, String> {
         let (id, style) = (frame.id, self.options.style);
-        match self.schemas.get(&id) {
+        match self.schemas.get(&(field, id)).and_then(|topics| topics.get(topic)) {
             Some(Ok(schema)) => {
                 let message =
                     schema.decode_frame(frame, &Message::default(), style, &mut self.decoded[field].json);

@@ -145,6 +145,13 @@ impl RecordEncoder {
         Ok(())
     }
 
+    /// Returns true if the [prepared](RecordEncoder::prepare) schema for the values of a topic allows no JSON array.
+    pub fn refuses_arrays(&self, topic: &str) -> bool {
+        let Some(Some(named)) = self.by_topic.value.get(topic) else { return false };
+        message(named, RecordField::Value, self.options.rules.value.message.as_deref())
+            .is_ok_and(|message| !named.may_be_array(&message, self.options.style))
+    }
+
     /// Replaces the JSON of key and value by encoded data.
     pub async fn encode(&mut self, record: &mut NewRecord, marks: &FieldMarks) -> Result<(), EncodeError> {
         for (field, data) in [(RecordField::Key, &mut record.key), (RecordField::Value, &mut record.value)] {
@@ -234,7 +241,8 @@ impl RecordEncoder {
         id: SchemaId,
     ) -> Result<NamedSchema, EncodeError> {
         let registry = self.options.registry.as_ref().ok_or(EncodeError::NoRegistry(field))?;
-        let (subject, named) = (field.subject(topic), NamedSchema::of_id(registry, id).await);
+        let subject = field.subject(topic);
+        let named = NamedSchema::of_id(registry, id, Some(&subject)).await;
         let is_final = match &named {
             _ if !matches!(self.options.rules[field].schema, SchemaChoice::OfTopic) => true,
             Ok(named) => registry.find(&subject, &named.schema).await?.is_some(),

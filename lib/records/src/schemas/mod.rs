@@ -3,6 +3,7 @@
 //! The formats are in `kr-schema`, and the requests in `kr-registry`. This module decides which schema a record has, and what
 //! happens if it has none.
 
+mod advisor;
 mod decoded;
 mod decoder;
 mod encoder;
@@ -10,8 +11,9 @@ mod name;
 #[cfg(test)]
 mod tests;
 
+pub use advisor::{SchemaAdvisor, SchemaWarning};
 pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
-pub use decoder::{DecoderOptions, FixedSchema, RecordDecoder};
+pub use decoder::{DecoderOptions, FixedSchema, MissingSchema, RecordDecoder};
 pub use encoder::{
     EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, SchemaChoice,
 };

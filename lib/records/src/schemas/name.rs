@@ -5,7 +5,8 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use kr_registry::{Registry, SubjectVersion, Version};
-use kr_schema::{Schema, SchemaId};
+use kr_schema::{Format, JsonStyle, Message, Schema, SchemaId};
+use serde_json::Value;
 
 /// Extensions that make a name a file, even if it does not exist.
 const EXTENSIONS: [&str; 7] = ["avsc", "proto", "json", "desc", "pb", "binpb", "protoset"];
@@ -13,7 +14,7 @@ const EXTENSIONS: [&str; 7] = ["avsc", "proto", "json", "desc", "pb", "binpb", "
 /// Name of a schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SchemaName {
-    /// Local file.
+    /// Local file, or `-` for standard input.
     File(PathBuf),
     /// Id or GUID in the registry.
     Id(SchemaId),
@@ -29,7 +30,8 @@ impl FromStr for SchemaName {
         let path = Path::new(text);
         let has_extension =
             |known: &&str| path.extension().is_some_and(|found| found.eq_ignore_ascii_case(known));
-        if EXTENSIONS.iter().any(has_extension) || (text.contains('/') && !text.contains('@')) {
+        if text == "-" || EXTENSIONS.iter().any(has_extension) || (text.contains('/') && !text.contains('@'))
+        {
             return Ok(Self::File(path.to_owned()));
         }
         match Version::split(text) {
@@ -56,9 +58,25 @@ pub struct NamedSchema {
 }
 
 impl NamedSchema {
-    /// Loads the schema with an id.
-    pub async fn of_id(registry: &Registry, id: SchemaId) -> Result<Self, kr_registry::Error> {
-        Ok(Self { schema: registry.schema(id).await?, id: Some(id), guid: None })
+    /// Loads the schema with an id, in the context of a subject if one is known.
+    pub async fn of_id(
+        registry: &Registry,
+        id: SchemaId,
+        subject: Option<&str>,
+    ) -> Result<Self, kr_registry::Error> {
+        Ok(Self { schema: registry.schema(id, subject).await?, id: Some(id), guid: None })
+    }
+
+    /// Returns true if a whole key or value can be a JSON array.
+    pub(super) fn may_be_array(&self, message: &Message, style: JsonStyle) -> bool {
+        if self.schema.encode(b"[]", message, style, &mut Vec::new()).is_ok() {
+            return true;
+        }
+        // A JSON Schema can require items.
+        let text = self.schema.text();
+        let root = serde_json::from_str::<Value>(&text).unwrap_or_default();
+        self.schema.format() == Format::Json
+            && root.get("type").map_or(text, Value::to_string).contains("\"array\"")
     }
 
     /// Loads a version of a subject.

@@ -16,7 +16,6 @@ use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorClass, ReadEvent, ReadPlan, StartAt, StopBefore,
 };
 use kr_registry::Registry;
-use kr_schema::SchemaId;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 use tokio::task::JoinSet;
@@ -25,7 +24,7 @@ use tokio::time::{Instant, sleep};
 use crate::display::FoundRecord;
 use crate::filter::{Filter, Query};
 use crate::notice;
-use crate::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
+use crate::schemas::{DecoderOptions, Fields, MissingSchema, RecordDecoder};
 pub use page::PAGE_RECORDS;
 use page::{Direction, Page};
 
@@ -144,7 +143,7 @@ pub struct Search {
 struct WaitingChunk {
     chunk: Chunk,
     is_followed: bool,
-    schema: (RecordField, SchemaId),
+    schema: MissingSchema,
 }
 
 impl Search {
@@ -202,7 +201,7 @@ impl Search {
     pub async fn step(&mut self) -> Result<bool, Error> {
         if let Some(waiting) = &self.waiting {
             // The progress reports a failure.
-            let _ = self.decoder.load(waiting.schema).await;
+            let _ = self.decoder.load(waiting.schema.clone()).await;
         }
         match self.waiting.take() {
             Some(WaitingChunk { chunk, is_followed, .. }) => self.add_chunk(chunk, is_followed),
@@ -424,7 +423,7 @@ impl Search {
     }
 
     /// Adds matches to the page, which ignores those that it has. Stops at a record whose schema is missing, and returns it.
-    fn test(&mut self, chunk: &Chunk) -> Result<Option<(RecordField, SchemaId)>, Error> {
+    fn test(&mut self, chunk: &Chunk) -> Result<Option<MissingSchema>, Error> {
         let filter = self.request.query.as_ref().map(|query| &query.filter);
         let tested = filter.map(Filter::fields).unwrap_or_default();
         for batch in &chunk.batches {

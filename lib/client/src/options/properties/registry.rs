@@ -44,6 +44,18 @@ pub(super) const TABLE: &[Property] = &[
     row("bearer.auth.logical.cluster", &["schema.registry.bearer.auth.logical.cluster"], "id of the schema registry in Confluent Cloud", |o, _, v| { o.registry.logical_cluster = filled(v); Ok(()) }),
     row("bearer.auth.identity.pool.id", &["schema.registry.bearer.auth.identity.pool.id"], "identity pool in Confluent Cloud", |o, _, v| { o.registry.identity_pool = filled(v); Ok(()) }),
 
+    row("schema.registry.proxy.host", &[], "host of an HTTP proxy for the schema registry", |o, _, v| {
+        let host = v.trim().trim_start_matches("http://").trim_end_matches('/');
+        if host.contains(['/', '@']) { return Err(InvalidValue::Wanted("the host of an HTTP proxy without TLS or a login")); }
+        o.registry.proxy_host = filled(host);
+        Ok(())
+    }),
+    row("schema.registry.proxy.port", &[], "port of that proxy", |o, _, v| {
+        let port = filled(v).filter(|port| port != "-1").map(|port| port.parse());
+        o.registry.proxy_port = port.transpose().map_err(|_| InvalidValue::Wanted("a port number"))?;
+        Ok(())
+    }),
+
     row("schema.registry.ssl.truststore.location", &["schema.registry.ssl.ca.location"], "file of certificate authorities for the schema registry", |o, n, v| { o.registry.tls.trust = file(n, v); Ok(()) }).path(),
     row("schema.registry.ssl.truststore.certificates", &["schema.registry.ssl.ca.pem"], "these authorities as PEM", |o, n, v| { o.registry.tls.trust = pem(n, v); Ok(()) }),
     row("schema.registry.ssl.truststore.password", &[], "password of that trust store", |o, _, v| { o.registry.tls.trust_password = hidden(v); Ok(()) }).secret(),
