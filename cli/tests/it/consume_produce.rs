@@ -4,6 +4,7 @@ mod failed_file;
 mod incomplete;
 mod keys;
 mod registry_faults;
+mod schema_paths;
 mod with_schemas;
 
 use std::io::Write;

@@ -11,7 +11,7 @@ use crate::input::{
     BadInput, FailedFile, Input, Inputs, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding, Unreadable,
 };
 use crate::rate::RateLimiter;
-use crate::schemas::{EncodeError, RecordEncoder};
+use crate::schemas::{EncodeError, RecordEncoder, SchemaAdvisor, SchemaWarning};
 
 /// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
 /// of `max.message.bytes`.
@@ -57,12 +57,23 @@ pub enum FeedError {
     Producer(#[from] kr_client::Error),
 }
 
+/// Reason why a record that is sent may not be what the user wants.
+#[derive(Debug)]
+pub enum FeedWarning {
+    /// It is the first record of a text that is not UTF-8.
+    Encoding(OtherEncoding),
+    /// It does not fit the subjects of its topic.
+    Schema(SchemaWarning),
+}
+
 /// A producer with the steps that precede it.
 pub struct RecordFeed {
     /// Producer of all records.
     pub producer: Producer,
     /// Encoder of keys and values with schemas.
     pub encoder: RecordEncoder,
+    /// Checks of records against the subjects of their topics.
+    pub advisor: SchemaAdvisor,
     /// Size limits of the topics.
     pub limits: SizeLimits,
     /// Rate limit.
@@ -72,15 +83,14 @@ pub struct RecordFeed {
 }
 
 impl RecordFeed {
-    /// Sends records until the input ends, a failure stops the command or the transaction must be aborted. Calls
-    /// `on_encoding` with the first record of each text that is not UTF-8.
+    /// Sends records until the input ends, a failure stops the command or the transaction must be aborted.
     ///
     /// Whenever the future ends or is dropped, each record is either in `inputs` or in `deliveries`.
     pub fn send_all<'a>(
         &'a mut self,
         inputs: &'a mut Inputs,
         deliveries: &'a mut Deliveries,
-        on_encoding: &'a mut (dyn FnMut(&Origin, OtherEncoding) + Send),
+        warn: &'a mut (dyn FnMut(&Origin, FeedWarning) + Send),
     ) -> BoxFuture<'a, Result<(), FeedError>> {
         Box::pin(async move {
             let mut taken = 0;
@@ -102,7 +112,7 @@ impl RecordFeed {
                     if taken == MAX_PENDING && deliveries.has_only_rejections() {
                         return Err(FeedError::OnlyRejections);
                     }
-                    let (progress, stop) = match self.send(input, on_encoding).await {
+                    let (progress, stop) = match self.send(input, warn).await {
                         Ok(progress) => (progress, Ok(())),
                         Err(error) => (Progress::Invalid, Err(error)),
                     };
@@ -124,7 +134,7 @@ impl RecordFeed {
     async fn send(
         &mut self,
         input: &mut Input,
-        on_encoding: &mut (dyn FnMut(&Origin, OtherEncoding) + Send),
+        warn: &mut (dyn FnMut(&Origin, FeedWarning) + Send),
     ) -> Result<Progress, FeedError> {
         let origin = &input.origin;
         let mut record = match std::mem::replace(&mut input.record, Err(BadInput::TooLong(0))) {
@@ -140,7 +150,12 @@ impl RecordFeed {
             return Err(FeedError::Unencoded { origin: origin.clone(), error: Box::new(error) });
         }
         if let Some(encoding) = input.encoding {
-            on_encoding(origin, encoding);
+            warn(origin, FeedWarning::Encoding(encoding));
+        }
+        while let Some(field) = self.advisor.unchecked(&record, &input.marks) {
+            if let Some(warning) = Box::pin(self.advisor.check(&record.topic, field)).await {
+                warn(origin, FeedWarning::Schema(warning));
+            }
         }
         let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {

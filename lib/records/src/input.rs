@@ -5,6 +5,7 @@
 //! input that is not sent.
 
 mod failed_file;
+mod json_values;
 mod origins;
 mod splitter;
 mod unread;
@@ -30,6 +31,7 @@ use crate::schemas::FieldMarks;
 use splitter::Splitter;
 
 pub use failed_file::{FailedFile, SaveError};
+pub use json_values::JsonLayout;
 pub use origins::{OriginRange, Origins};
 pub use unread::Unread;
 
@@ -256,7 +258,9 @@ impl Inputs {
         });
         match &event {
             InputEvent::Records(batch) => {
-                position.number = batch.last().map_or(position.number, |last| last.origin.number + 1);
+                if let Some(Input { origin, .. }) = batch.last() {
+                    (position.unit, position.number) = (origin.unit, origin.number + 1);
+                }
             }
             InputEvent::Unparsed { last, .. } => position.number = last + 1,
             InputEvent::Unsplit(_) => {}

@@ -8,7 +8,7 @@ use kr_client::{Header, NewRecord};
 use kr_wire::ids::PartitionId;
 
 use crate::format::read::Fields;
-use crate::input::find;
+use crate::input::{JsonLayout, find};
 use crate::json;
 use crate::schemas::FieldMarks;
 
@@ -71,6 +71,8 @@ pub struct Recipe {
     pub ignored: Vec<Ignored>,
     /// True if values are encoded with a schema, so that a blank line is not a value.
     pub encodes_values: bool,
+    /// Forms of JSON in input that is split at line ends.
+    pub json_layout: JsonLayout,
     /// True if the input is written unchanged.
     pub is_binary: bool,
 }

@@ -1,9 +1,12 @@
 //! Options of `kr produce` that encode JSON with a schema, and the hints for their errors.
 
 use kr_records::schemas::{
-    EncodeError, EncoderOptions, FieldRule, IdPlace, RecordEncoder, RecordField, SchemaChoice, SchemaName,
+    EncodeError, EncoderOptions, FieldRule, Fields, IdPlace, RecordEncoder, RecordField, SchemaAdvisor,
+    SchemaChoice, SchemaName, SchemaWarning,
 };
+use kr_registry::Version;
 use kr_text::causes::with_causes;
+use kr_text::shell;
 
 use crate::commands::prelude::*;
 use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
@@ -36,6 +39,20 @@ impl EncodingArgs {
     /// Returns true if the options select a schema for the values.
     pub fn encodes_values(&self) -> bool {
         self.encode || self.schemas.schema(RecordField::Value).is_some()
+    }
+
+    /// Returns the checks for records that do not fit the subjects of their topic. Binary input needs no schema.
+    pub fn advisor(&self, is_binary: bool, context: &mut Context) -> SchemaAdvisor {
+        let is_plain = |field| !is_binary && !self.encode && self.schemas.schema(field).is_none();
+        let has_latest_key_schema = match self.schemas.schema(RecordField::Key) {
+            _ if self.schema_id_in.is_some_and(|place| place != IdPlaceArg::Prefix) => false,
+            Some(name) => matches!(name, SchemaName::Subject(_, Version::Latest)),
+            None => self.encode,
+        };
+        let is_plain = Fields { key: is_plain(RecordField::Key), value: is_plain(RecordField::Value) };
+        let registry =
+            (is_plain.key || is_plain.value || has_latest_key_schema).then(|| context.optional_registry());
+        SchemaAdvisor::new(registry.flatten(), is_plain, has_latest_key_schema)
     }
 
     /// Returns the encoder. `reads_json_lines` is true if the input may name schemas itself.
@@ -83,6 +100,31 @@ impl EncodingArgs {
             options.rules[field] = FieldRule { schema, message: schemas.message(field).map(str::to_owned) };
         }
         Ok(RecordEncoder::new(options))
+    }
+}
+
+/// Returns the reason for a warning about a record, and a hint.
+pub(super) fn explain(warning: SchemaWarning) -> (String, String) {
+    match warning {
+        SchemaWarning::NotEncoded(field, subject) => (
+            format!(
+                "has a {field} without a schema id, although subject \"{subject}\" exists: consumers that expect one will fail"
+            ),
+            "encode JSON with --encode; --binary omits this warning".to_owned(),
+        ),
+        SchemaWarning::KeyVersions { subject, versions } => {
+            let numbers: Vec<String> = versions.iter().map(i32::to_string).collect();
+            (
+                format!(
+                    "is a tombstone, which deletes only keys with the same schema id, but subject \"{subject}\" has the versions {}",
+                    numbers.join(", ")
+                ),
+                format!(
+                    "send it again for each version that the key was written with, such as {}; `kr consume --decode -J` shows the ids of keys",
+                    shell::option("--key-schema", &format!("{subject}@{}", versions.first().unwrap_or(&1)))
+                ),
+            )
+        }
     }
 }
 

@@ -21,7 +21,7 @@ use kr_client::produce::Acks;
 use kr_records::deliveries::Deliveries;
 use kr_records::format as record_format;
 use kr_records::format::read::RecordReader;
-use kr_records::input::{Cut, InputRules, Inputs, LONGEST_BYTES, Source, Unread};
+use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source, Unread};
 use kr_records::rate::{Rate, parse_rate};
 use kr_records::recipe::{FileKey, Ignored, Recipe};
 use kr_text::duration::parse_duration;
@@ -75,7 +75,7 @@ pub struct ProduceArgs {
     /// Treat empty keys and values as null; a null value is a tombstone
     #[arg(short = 'Z', long = "null")]
     empty_is_null: bool,
-    /// Read one JSON object per line, as `kr consume -J` prints it
+    /// Read records as JSON objects, as `kr consume -J` prints them
     #[arg(short = 'J', long = "json", conflicts_with_all = ["key", "key_delimiter", "empty_is_null", "format"])]
     json: bool,
     /// Format of the input; --help lists its tokens
@@ -262,6 +262,20 @@ impl ProduceArgs {
         }
     }
 
+    /// Returns the forms of JSON that are accepted before the schema is known.
+    fn json_layout(&self) -> JsonLayout {
+        let has_other_layout = self.key_delimiter.is_some()
+            || self.delimiter.is_some()
+            || self.format.is_some()
+            || self.file_per_record;
+        match (self.json, self.encoding.encodes_values()) {
+            _ if has_other_layout => JsonLayout::Lines,
+            (true, _) => JsonLayout::ValuesAndArrays,
+            (false, true) => JsonLayout::Values,
+            (false, false) => JsonLayout::Lines,
+        }
+    }
+
     fn recipe(&self, topic: Option<Arc<str>>) -> Result<Recipe, CliError> {
         let headers = self.headers.iter().map(|header| {
             let (key, value) = header
@@ -288,6 +302,7 @@ impl ProduceArgs {
             is_json: self.json,
             ignored: self.ignore.iter().map(|field| Ignored::from(*field)).collect(),
             encodes_values: self.encoding.encodes_values(),
+            json_layout: self.json_layout(),
             is_binary: self.binary,
         })
     }
@@ -318,7 +333,7 @@ fn unescape(text: &str) -> Vec<u8> {
 pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     let cut = args.cut()?;
     let topic = args.topic(&cut)?;
-    let rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
+    let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
     let connected = tokio::select! {
         connected = Sending::connect(&args, topic.as_ref(), context) => connected,
@@ -326,6 +341,11 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     };
     let (mut inputs, sent, limits) = match connected {
         Ok(mut sending) => {
+            let refuses_arrays =
+                topic.as_ref().is_some_and(|topic| sending.feed.encoder.refuses_arrays(topic));
+            if refuses_arrays && rules.recipe.json_layout == JsonLayout::Values {
+                rules.recipe.json_layout = JsonLayout::ValuesAndArrays;
+            }
             let mut inputs = Inputs::read(args.sources(context)?, rules, sending.feed.length_limit(topic));
             let sent = sending.send(&mut inputs, &mut deliveries, context).await;
             (inputs, sent, Some(sending.feed.limits))

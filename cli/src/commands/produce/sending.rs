@@ -8,7 +8,7 @@ use std::time::Duration;
 use kr_client::produce::Acks;
 use kr_client::{Producer, ProducerOptions, Transaction};
 use kr_records::deliveries::Deliveries;
-use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
+use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
 use kr_records::input::{Inputs, Origin, OtherEncoding};
 use kr_records::rate::RateLimiter;
 use kr_wire::compression::Codec;
@@ -57,6 +57,7 @@ impl Sending {
         let feed = RecordFeed {
             producer,
             encoder,
+            advisor: args.encoding.advisor(args.binary, context),
             limits: SizeLimits::new(&client),
             limiter: args.rate.map(RateLimiter::new),
             is_compressed: args.compression.codec() != Codec::None,
@@ -116,15 +117,13 @@ impl Sending {
         deliveries: &mut Deliveries,
         context: &mut Context,
     ) -> Result<(), CliError> {
-        let mut warn = |origin: &Origin, encoding| {
-            let sign = match encoding {
-                OtherEncoding::InvalidBytes => "is not UTF-8",
-                OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
+        let mut warn = |origin: &Origin, warning| {
+            let (reason, hint) = match warning {
+                FeedWarning::Encoding(encoding) => explain_encoding(encoding),
+                FeedWarning::Schema(warning) => encoding::explain(warning),
             };
-            context.warn(&format!("warning: {origin} {sign}: its bytes are written unchanged"));
-            context.warn(
-                "hint: convert the text to UTF-8 first, for example with iconv; --binary omits this warning",
-            );
+            context.warn(&format!("warning: {origin} {reason}"));
+            context.warn(&format!("hint: {hint}"));
         };
         let Err(error) = self.feed.send_all(inputs, deliveries, &mut warn).await else { return Ok(()) };
         Err(match error {
@@ -140,6 +139,16 @@ impl Sending {
             FeedError::Producer(error) => error.into(),
         })
     }
+}
+
+/// Returns the reason for a warning about a text, and a hint.
+fn explain_encoding(encoding: OtherEncoding) -> (String, String) {
+    let sign = match encoding {
+        OtherEncoding::InvalidBytes => "is not UTF-8",
+        OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
+    };
+    let hint = "convert the text to UTF-8 first, for example with iconv; --binary omits this warning";
+    (format!("{sign}: its bytes are written unchanged"), hint.to_owned())
 }
 
 fn producer_options(args: &ProduceArgs, timeout: Option<Duration>) -> ProducerOptions {

@@ -43,7 +43,7 @@ impl Shop {
         self.run(Setting { is_terminal: true, ..Setting::clean() }, line)
     }
 
-    fn write(&self, input: &str, line: &str) {
+    pub fn write(&self, input: &str, line: &str) {
         let ran = self.run(stdin(input), line);
         assert_eq!(ran.code, 0, "{line}: {}", ran.stderr);
     }
@@ -60,7 +60,7 @@ impl Shop {
 }
 
 /// Returns a cluster whose registry has these subjects, with ids from 1.
-fn shop(subjects: &[(&str, Format, &str)]) -> (Shop, MemoryRegistry) {
+pub fn shop(subjects: &[(&str, Format, &str)]) -> (Shop, MemoryRegistry) {
     let registry = MemoryRegistry::start();
     for (subject, format, text) in subjects {
         registry.register(subject, *format, text, &[]);
@@ -72,10 +72,11 @@ fn shop(subjects: &[(&str, Format, &str)]) -> (Shop, MemoryRegistry) {
 fn records_are_decoded_at_a_terminal_or_on_request_with_one_request_per_schema() {
     let (shop, registry) = shop(&[("u-value", Format::Avro, ORDER)]);
     shop.store(&[(b"", b"\0\0\0\0\x01\x02"), (b"", b"\0\0\0\0\x01\x04")]);
+    let of_produce = registry.requests().len();
     assert_eq!(shop.read("consume u").stdout, "\0\0\0\0\x01\x02\n\0\0\0\0\x01\x04\n");
     assert!(shop.at_terminal("consume u --raw").stdout.starts_with("\\x00\\x00"));
     assert_eq!(shop.at_terminal("consume u -f %v{hex}/%V,").stdout, "000000000102/6,000000000104/6,");
-    let lookups = || registry.requests().iter().filter(|request| request.starts_with("GET")).count();
+    let lookups = || registry.requests().len() - of_produce;
     assert_eq!(lookups(), 0);
     let expected = "{\"id\":1}\n{\"id\":2}\n";
     assert_eq!(shop.read("consume u --decode").page(), format!("[exit 0]\n{expected}"));

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use kr_client::NewRecord;
 
+use super::json_values::{JsonPart, JsonValues};
 use super::{
     BadInput, Cut, Input, InputEvent, InputRules, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding,
     READ_BYTES, find,
@@ -28,6 +29,9 @@ type Parsed = (NewRecord, FieldMarks);
 pub(super) struct Splitter<'a> {
     cut: &'a Cut,
     recipe: Recipe,
+    json: JsonValues,
+    /// True while the buffer starts with an incomplete JSON value, which no line end closes.
+    is_in_json: bool,
     /// True if lines may end in CRLF.
     has_returns: bool,
     /// True if the input is text and has looked like UTF-8 so far.
@@ -63,6 +67,8 @@ impl<'a> Splitter<'a> {
     ) -> Self {
         Self {
             cut: &rules.cut,
+            json: JsonValues::new(recipe.json_layout),
+            is_in_json: false,
             recipe,
             has_returns: rules.is_text() && matches!(&rules.cut, Cut::Delimiter(end) if end == b"\n"),
             is_utf8_so_far: rules.is_text(),
@@ -120,11 +126,15 @@ impl<'a> Splitter<'a> {
             if self.skipped.is_some() {
                 return self.skip_long_record(is_all);
             }
-            let Some((record, taken)) = self.cut(is_all) else { return self.refuse_long_record(is_all) };
+            let found = match self.json_part(is_all) {
+                JsonPart::Line => self.cut(is_all),
+                part => self.cut_json(part, is_all),
+            };
+            let Some((record, taken)) = found else { return self.refuse_long_record(is_all) };
             let encoding = self.other_encoding(&self.buffer[self.start..self.start + taken]);
             self.is_utf8_so_far &= encoding.is_none();
             let raw = self.advance(taken);
-            self.number += 1;
+            self.number += u64::from(record.is_some() || self.json.has_only_lines());
             if let Some(record) = record {
                 return Some(self.input(record.map_err(BadInput::Invalid), encoding, raw));
             }
@@ -138,6 +148,8 @@ impl<'a> Splitter<'a> {
         let (mut end, mut from, mut count) = (self.start, self.searched.max(self.start), 0);
         while let Some(at) = find(&self.buffer[from..], delimiter)
             && !self.recipe.skips(&self.buffer[end..from + at])
+            && self.json.has_only_lines()
+            && self.json.is_line(&self.buffer[end..from + at])
         {
             end = from + at + delimiter.len();
             from = end;
@@ -168,7 +180,11 @@ impl<'a> Splitter<'a> {
     }
 
     fn origin(&self, number: u64) -> Origin {
-        Origin { unit: self.cut.unit(), number, file: self.file.clone() }
+        Origin {
+            unit: if self.json.has_only_lines() { self.cut.unit() } else { "record" },
+            number,
+            file: self.file.clone(),
+        }
     }
 
     fn input(&self, parsed: Result<Parsed, BadInput>, encoding: Option<OtherEncoding>, raw: Bytes) -> Input {
@@ -199,12 +215,12 @@ impl<'a> Splitter<'a> {
     fn refuse_long_record(&mut self, is_all: bool) -> Option<Input> {
         let error = BadInput::TooLong(self.exceeded_limit()?);
         let error = match self.cut {
-            Cut::Delimiter(_) => {
+            Cut::Delimiter(_) if !self.is_in_json => {
                 self.skipped = Some(0);
                 return self.skip_long_record(is_all);
             }
-            // A format has no delimiter from which reading could continue.
-            Cut::Format(_) => BadInput::Invalid(error.to_string()),
+            // There is no delimiter from which reading could continue.
+            Cut::Delimiter(_) | Cut::Format(_) => BadInput::Invalid(error.to_string()),
             Cut::File => error,
         };
         self.is_lost = true;
@@ -227,6 +243,43 @@ impl<'a> Splitter<'a> {
         self.number += 1;
         let raw = std::mem::take(&mut self.skipped_raw).into();
         Some(self.input(Err(BadInput::TooLong(**self.limit)), None, raw))
+    }
+
+    fn json_part(&mut self, is_all: bool) -> JsonPart {
+        if self.is_in_json
+            && !is_all
+            && self.buffer.len() - self.start < self.reparse_at
+            && self.exceeded_limit().is_none()
+        {
+            return JsonPart::Incomplete;
+        }
+        let (start, from) = (self.start, self.searched.max(self.start));
+        let line_length = || find(&self.buffer[from..], b"\n").map(|at| from + at - start);
+        let part = self.json.next(&self.buffer[start..], is_all, line_length);
+        self.is_in_json = part == JsonPart::Incomplete;
+        part
+    }
+
+    /// Splits off a part of JSON that is not a line, like [`Splitter::cut`].
+    fn cut_json(&mut self, part: JsonPart, is_all: bool) -> Option<(Option<Result<Parsed, String>>, usize)> {
+        let rest = &self.buffer[self.start..];
+        match part {
+            JsonPart::Separator(length) => Some((None, length)),
+            JsonPart::Value(length) => {
+                self.copies.extend_from_slice(&rest[..length]);
+                Some((Some(self.recipe.record(self.copies.split().freeze())), length))
+            }
+            JsonPart::Invalid(reason) => {
+                self.is_lost = !is_all;
+                Some((Some(Err(reason)), rest.len()))
+            }
+            JsonPart::Line | JsonPart::Incomplete => {
+                if rest.len() >= self.reparse_at {
+                    self.reparse_at = reparse_length(rest.len());
+                }
+                None
+            }
+        }
     }
 
     /// Splits off a record or a blank line, and returns its length in bytes.
@@ -272,8 +325,7 @@ impl<'a> Splitter<'a> {
             }
             Cut::Format(format) => match format.read(rest, is_all) {
                 Ok(Found::Incomplete) => {
-                    self.reparse_at =
-                        if rest.len() < REPARSE_BYTES { 0 } else { rest.len() + rest.len() / 4 };
+                    self.reparse_at = reparse_length(rest.len());
                     return None;
                 }
                 Ok(Found::Blank(taken)) => (None, taken),
@@ -290,6 +342,11 @@ impl<'a> Splitter<'a> {
             },
         })
     }
+}
+
+/// Returns the length at which an incomplete record of this length is parsed again.
+fn reparse_length(length: usize) -> usize {
+    if length < REPARSE_BYTES { 0 } else { length + length / 4 }
 }
 
 /// Message for files that have only CR line ends.

@@ -1,6 +1,7 @@
 //! Tests of splitting input into records: delimiters, formats, encodings and lengths.
 
 use proptest::prelude::*;
+use serde_json::{Value, json};
 
 use super::splitter::{ALWAYS_READ_BYTES, OLD_MAC};
 use super::*;
@@ -55,6 +56,53 @@ fn records(input: &[u8], cut: Cut, recipe: Recipe) -> Vec<String> {
         Err(why) => format!("{} {why}", input.origin.number),
     };
     read_one(source, cut, recipe).map(Result::unwrap).map(record).collect()
+}
+
+fn json_records(input: &str, json_layout: JsonLayout) -> Vec<String> {
+    let recipe = Recipe { encodes_values: true, json_layout, ..Recipe::plain("t") };
+    let found = records(input.as_bytes(), Cut::Delimiter(b"\n".to_vec()), recipe);
+    found.iter().map(|record| record.replace("null=", "").replace("\\\"", "'")).collect()
+}
+
+proptest! {
+    #[test]
+    fn json_values_and_array_elements_are_found_for_any_layout_and_read_size(
+        items in prop::collection::vec((any::<f64>(), "[]\\[{},\"\n a]{0,4}", any::<bool>()), 0..5),
+        (is_array, is_pretty, has_returns) in any::<(bool, bool, bool)>(),
+        step in 1usize..9,
+    ) {
+        let item = |(number, text, is_bare): (f64, String, bool)| match is_bare && is_array {
+            true => json!(number),
+            false => json!({ "n": [number], "t": { "t": text } }),
+        };
+        let items: Vec<Value> = items.into_iter().map(item).collect();
+        let print = |value: &Value| if is_pretty { format!("{value:#}\n") } else { format!("{value}\n") };
+        let text = if is_array { print(&json!(items)) } else { items.iter().map(print).collect() };
+        let text = if has_returns { text.replace('\n', "\r\n") } else { text };
+        let recipe = Recipe { json_layout: JsonLayout::ValuesAndArrays, ..Recipe::plain("t") };
+        let source = Source::Stdin(Box::new(Slow(text.into_bytes(), step)));
+        let value = |input: Input| serde_json::from_slice(&input.record.unwrap().value.unwrap()).unwrap();
+        let found: Vec<Value> = read_one(source, Cut::Delimiter(b"\n".to_vec()), recipe).map(Result::unwrap).map(value).collect();
+        prop_assert_eq!(found, items);
+    }
+}
+
+#[test]
+fn array_is_one_record_unless_it_is_to_be_split() {
+    assert_eq!(json_records("[1,2]\n[\n3\n]\n", JsonLayout::Values), ["1 [1,2]", "2 [\\n3\\n]"]);
+    assert_eq!(json_records("[1,2]\n[\n3\n]\n", JsonLayout::ValuesAndArrays), ["1 1", "2 2", "3 3"]);
+}
+
+#[test]
+fn damaged_json_is_reported_and_no_part_of_it_is_dropped() {
+    let read = |input| json_records(input, JsonLayout::ValuesAndArrays);
+    assert_eq!(read("a b\n\n{\"a\":1\n{} x\n{}\n"), ["1 a b", "3 {'a':1", "4 {} x", "5 {}"]);
+    assert_eq!(read("[1 2]"), ["1 1", "2 expected , or ] before it"]);
+    assert_eq!(read("[1,\n"), ["1 1", "2 the array has no closing ]"]);
+    assert_eq!(
+        read("{\n\"a\": 1\n\"b\": 2\n}\n"),
+        ["1 invalid JSON: expected `,` or `}` at line 3 column 1 of the record"]
+    );
 }
 
 #[test]

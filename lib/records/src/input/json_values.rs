@@ -1,0 +1,165 @@
+//! Finds records in JSON that is not one value per line: values that span several lines, and the elements of arrays.
+//!
+//! Input consists of lines until the first such value. From then on, records are numbered instead of lines.
+
+use serde::de::IgnoredAny;
+use serde_json::Deserializer;
+
+/// Forms of JSON that are accepted besides one value per line.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum JsonLayout {
+    /// None: each line is a record.
+    #[default]
+    Lines,
+    /// An object or array may span several lines.
+    Values,
+    /// An object may span several lines, and each element of an array is a record.
+    ValuesAndArrays,
+}
+
+/// Meaning of the start of the remaining input.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum JsonPart {
+    /// An ordinary line.
+    Line,
+    /// This number of bytes separates records.
+    Separator(usize),
+    /// A record of this length.
+    Value(usize),
+    /// A record whose end has not been read.
+    Incomplete,
+    /// A syntax error, after which no record can be found.
+    Invalid(String),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    Lines,
+    BetweenValues,
+    ArrayStart,
+    AfterElement,
+    AfterComma,
+}
+
+/// Position in the JSON of one source.
+#[derive(Debug)]
+pub(super) struct JsonValues {
+    layout: JsonLayout,
+    place: Place,
+}
+
+impl JsonValues {
+    pub fn new(layout: JsonLayout) -> Self {
+        Self { layout, place: Place::Lines }
+    }
+
+    /// Returns true if all records so far were lines.
+    pub fn has_only_lines(&self) -> bool {
+        self.place == Place::Lines
+    }
+
+    /// Returns true if a complete line is a record, or is blank. This does not parse it, which keeps JSON lines fast.
+    pub fn is_line(&self, line: &[u8]) -> bool {
+        match (self.layout, line.trim_ascii()) {
+            (JsonLayout::Lines, _) | (_, [b'{', .., b'}']) | (JsonLayout::Values, [b'[', .., b']']) => true,
+            (_, line) => !matches!(line, [b'{' | b'[', ..]),
+        }
+    }
+
+    /// Examines the remaining input. `line_length` returns the length of its first line, if that is complete.
+    pub fn next(
+        &mut self,
+        rest: &[u8],
+        is_all: bool,
+        line_length: impl FnOnce() -> Option<usize>,
+    ) -> JsonPart {
+        if self.layout == JsonLayout::Lines {
+            return JsonPart::Line;
+        }
+        let is_blank =
+            |byte: &&u8| byte.is_ascii_whitespace() && (**byte != b'\n' || self.place != Place::Lines);
+        let blanks = rest.iter().take_while(is_blank).count();
+        let (place, length) = match (self.place, rest.get(blanks)) {
+            (place, _) if blanks > 0 && place != Place::Lines => (place, blanks),
+            (Place::Lines | Place::BetweenValues, Some(b'['))
+                if self.layout == JsonLayout::ValuesAndArrays =>
+            {
+                (Place::ArrayStart, blanks + 1)
+            }
+            (Place::Lines | Place::BetweenValues, _) => {
+                return match line_length() {
+                    Some(length) if !self.is_line(&rest[..length]) => self.spread_value(rest, length, is_all),
+                    _ => JsonPart::Line,
+                };
+            }
+            (_, None) if is_all => return self.invalid("the array has no closing ]".to_owned()),
+            (_, None) => return JsonPart::Incomplete,
+            (Place::ArrayStart | Place::AfterElement, Some(b']')) => (Place::BetweenValues, 1),
+            (Place::AfterElement, Some(b',')) => (Place::AfterComma, 1),
+            (Place::AfterElement, _) => return self.invalid("expected , or ] before it".to_owned()),
+            (Place::ArrayStart | Place::AfterComma, _) => return self.element(rest, is_all),
+        };
+        self.place = place;
+        JsonPart::Separator(length)
+    }
+
+    /// Finds the end of an object or array that its first line does not close.
+    fn spread_value(&mut self, rest: &[u8], line_length: usize, is_all: bool) -> JsonPart {
+        match value_length(rest, is_all) {
+            Ok(None) => JsonPart::Incomplete,
+            Ok(Some(length)) if length > line_length => {
+                self.place = Place::BetweenValues;
+                JsonPart::Value(length)
+            }
+            Err(error) if error.line() > 2 || rest[..line_length].trim_ascii().len() == 1 => {
+                self.syntax_error(&error)
+            }
+            // This is a damaged line among others. The parser of lines reports it.
+            Ok(Some(_)) | Err(_) => JsonPart::Line,
+        }
+    }
+
+    fn element(&mut self, rest: &[u8], is_all: bool) -> JsonPart {
+        match value_length(rest, is_all) {
+            Ok(None) => JsonPart::Incomplete,
+            Ok(Some(length)) => {
+                self.place = Place::AfterElement;
+                JsonPart::Value(length)
+            }
+            Err(error) => self.syntax_error(&error),
+        }
+    }
+
+    fn syntax_error(&mut self, error: &serde_json::Error) -> JsonPart {
+        self.invalid(format!("invalid JSON: {error} of the record"))
+    }
+
+    fn invalid(&mut self, reason: String) -> JsonPart {
+        self.place = Place::BetweenValues;
+        JsonPart::Invalid(reason)
+    }
+}
+
+/// Returns the length of the first value, or `None` if more input is needed.
+fn value_length(rest: &[u8], is_all: bool) -> Result<Option<usize>, serde_json::Error> {
+    let mut values = Deserializer::from_slice(rest).into_iter::<IgnoredAny>();
+    match values.next() {
+        // A number may continue.
+        Some(Ok(_))
+            if !is_all
+                && values.byte_offset() == rest.len()
+                && rest.last().is_some_and(u8::is_ascii_digit) =>
+        {
+            Ok(None)
+        }
+        Some(Ok(_)) => Ok(Some(values.byte_offset())),
+        Some(Err(error)) if is_all || !(error.is_eof() || is_at_end(&error, rest)) => Err(error),
+        Some(Err(_)) | None => Ok(None),
+    }
+}
+
+/// Returns true if an error is at the last byte, where it may be an incomplete number.
+fn is_at_end(error: &serde_json::Error, text: &[u8]) -> bool {
+    let last_line = text.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
+    error.line() == memchr::memchr_iter(b'\n', text).count() + 1 && error.column() >= last_line.len()
+}
