@@ -133,7 +133,7 @@ impl RecordSchemaArgs {
             ..DecoderOptions::default()
         };
         for field in RecordField::BOTH {
-            let schema = match self.load(field, context).await? {
+            let schema = match self.load(field, None, context).await? {
                 Some(SchemaChoice::File(file)) => file.schema,
                 Some(SchemaChoice::Registered(named)) => named.schema,
                 _ => continue,
@@ -145,10 +145,11 @@ impl RecordSchemaArgs {
         Ok(options)
     }
 
-    /// Loads the schema that is named for a field.
+    /// Loads the schema that is named for a field. An id is looked up in the schema context of the topic.
     pub async fn load(
         &self,
         field: RecordField,
+        topic: Option<&str>,
         context: &mut Context,
     ) -> Result<Option<SchemaChoice>, CliError> {
         Ok(Some(match self.schema(field) {
@@ -157,7 +158,10 @@ impl RecordSchemaArgs {
                 SchemaChoice::File(kr_registry::files::load(path, &self.includes)?)
             }
             Some(SchemaName::Id(id)) => {
-                SchemaChoice::Registered(NamedSchema::of_id(&context.required_registry()?, *id, None).await?)
+                let subject = topic.map(|topic| field.subject(topic));
+                SchemaChoice::Registered(
+                    NamedSchema::of_id(&context.required_registry()?, *id, subject.as_deref()).await?,
+                )
             }
             Some(SchemaName::Subject(subject, version)) => {
                 let registry = context.required_registry()?;

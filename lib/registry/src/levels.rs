@@ -95,6 +95,7 @@ impl Registry {
     }
 
     async fn change_level(&self, subject: Option<&str>, level: Option<Level>) -> Result<(), Error> {
+        let is_removal = level.is_none_or(|level| level == Level::None);
         let call = match level.or(self.is_old_apicurio().then_some(Level::None)) {
             Some(level) => {
                 Call::with_body(Method::PUT, config_path(subject), &json!({ "compatibility": level.name() }))
@@ -102,6 +103,8 @@ impl Registry {
             None => Call::delete(config_path(subject)),
         };
         match self.call(call, &format!("change {}", level_name(subject))).await {
+            // It reports this if there is no level to remove.
+            Err(error) if is_removal && self.is_old_apicurio() && error.is_unsupported() => Ok(()),
             Err(error) if level.is_none() && error.is_unsupported() => Err(error.with_hint(
                 "this registry cannot remove a level; set another one with `kr schema compatibility set`",
             )),

@@ -360,7 +360,7 @@ impl Transport {
     }
 }
 
-/// Returns the header `User-Agent`. It starts with a client id that the user has set, if the header allows its characters.
+/// Returns the header `User-Agent`. It starts with the client id of the user, if that has only plain characters.
 fn user_agent(client_id: &str) -> String {
     let own = concat!("kr/", env!("CARGO_PKG_VERSION"));
     let is_token = client_id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));

@@ -58,6 +58,7 @@ impl EncodingArgs {
     /// Returns the encoder. `reads_json_lines` is true if the input may name schemas itself.
     pub async fn encoder(
         &self,
+        topic: Option<&str>,
         reads_json_lines: bool,
         context: &mut Context,
     ) -> Result<RecordEncoder, CliError> {
@@ -96,7 +97,7 @@ impl EncodingArgs {
             EncoderOptions { registry, place, style: schemas.style(), ..EncoderOptions::default() };
         for field in RecordField::BOTH {
             let default = if self.encode { SchemaChoice::OfTopic } else { SchemaChoice::OfLine };
-            let schema = schemas.load(field, context).await?.unwrap_or(default);
+            let schema = schemas.load(field, topic, context).await?.unwrap_or(default);
             options.rules[field] = FieldRule { schema, message: schemas.message(field).map(str::to_owned) };
         }
         Ok(RecordEncoder::new(options))
@@ -108,7 +109,8 @@ pub(super) fn explain(warning: SchemaWarning) -> (String, String) {
     match warning {
         SchemaWarning::NotEncoded(field, subject) => (
             format!(
-                "has a {field} without a schema id, although subject \"{subject}\" exists: consumers that expect one will fail"
+                "has a {field} without a schema id, although subject \"{subject}\" exists: \
+                consumers that expect one will fail"
             ),
             "encode JSON with --encode; --binary omits this warning".to_owned(),
         ),
@@ -116,11 +118,13 @@ pub(super) fn explain(warning: SchemaWarning) -> (String, String) {
             let numbers: Vec<String> = versions.iter().map(i32::to_string).collect();
             (
                 format!(
-                    "is a tombstone, which deletes only keys with the same schema id, but subject \"{subject}\" has the versions {}",
+                    "is a tombstone, which deletes only keys with the same schema id, \
+                    but subject \"{subject}\" has the versions {}",
                     numbers.join(", ")
                 ),
                 format!(
-                    "send it again for each version that the key was written with, such as {}; `kr consume --decode -J` shows the ids of keys",
+                    "send it again for each version that the key was written with, such as {}; \
+                    `kr consume --decode -J` shows the ids of keys",
                     shell::option("--key-schema", &format!("{subject}@{}", versions.first().unwrap_or(&1)))
                 ),
             )

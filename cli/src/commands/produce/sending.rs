@@ -36,7 +36,7 @@ impl Sending {
         topic: Option<&Arc<str>>,
         context: &mut Context,
     ) -> Result<Self, CliError> {
-        let mut encoder = args.encoding.encoder(args.json, context).await?;
+        let mut encoder = args.encoding.encoder(topic.map(|topic| &**topic), args.json, context).await?;
         let client = context.client_for(&[Operation::PRODUCE]).await?;
         if let Some(topic) = topic {
             check_topic(&client, topic).await?;

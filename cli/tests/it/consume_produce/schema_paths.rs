@@ -82,3 +82,17 @@ fn peek_decodes_at_a_terminal_or_on_request() {
         (Some(r#"{"id":71}"#), Some("the schema registry has no schema 9"))
     );
 }
+
+#[test]
+fn id_is_requested_with_the_subject_of_each_topic_which_selects_its_context() {
+    let (shop, registry) = shop(&[("orders", Format::Avro, ORDER)]);
+    let requests = ["copy", "u"].map(|topic| format!("GET /schemas/ids/1?subject={topic}-value"));
+    for topic in ["copy", "u"] {
+        shop.write("{\"id\":1}\n", &format!("produce {topic} --value-schema 1"));
+    }
+    assert_eq!(registry.requests(), requests);
+    assert_eq!(shop.read("consume u copy --decode").stdout, "{\"id\":1}\n".repeat(2));
+    let mut of_consume = registry.requests().split_off(2);
+    of_consume.sort();
+    assert_eq!(of_consume, requests);
+}
