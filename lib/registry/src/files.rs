@@ -222,7 +222,7 @@ impl Definition {
         let is_named = stem.eq_ignore_ascii_case(short) || stem == name;
         let bytes = kr_text::file::read_at_most(file, 2 * MAX_SCHEMA_BYTES as u64).ok()?;
         let text = kr_text::file::decode(bytes).ok().filter(|text| text.contains(short))?;
-        let Ok(json) = serde_json::from_str::<Value>(&text) else {
+        let Ok(json) = serde_json::from_str::<Value>(&kr_schema::without_comments(&text)) else {
             // The error of the parser says more than "not defined".
             return is_named.then_some(Self { rank: Rank::Nested, json: text });
         };
@@ -289,7 +289,7 @@ fn format_of(path: &Path, text: &str) -> Format {
         "proto" => return Format::Protobuf,
         _ => {}
     }
-    match serde_json::from_str(text) {
+    match serde_json::from_str(&kr_schema::without_comments(text)) {
         Ok(Value::String(_) | Value::Array(_)) => Format::Avro,
         Ok(json) if ["record", "enum", "fixed", "map"].iter().any(|keyword| json["type"] == *keyword) => {
             Format::Avro

@@ -39,14 +39,83 @@ pub(crate) fn write(unscaled: &[u8], scale: i32, out: &mut Vec<u8>) -> Result<()
     Ok(())
 }
 
-/// Returns the text of [`write`], or `None` if the number is too long.
-pub(crate) fn to_json(unscaled: &[u8], scale: i32) -> Option<String> {
-    let mut out = Vec::new();
-    write(unscaled, scale, &mut out).ok().and_then(|()| String::from_utf8(out).ok())
+/// Number with the scale that its text has.
+pub(crate) struct Decimal {
+    /// Integer in two's complement, in as few bytes as possible.
+    pub unscaled: Vec<u8>,
+    pub scale: i32,
+}
+
+impl Decimal {
+    /// Parses a number such as `-12.50` or `1e3`.
+    pub(crate) fn parse(text: &str) -> Result<Decimal, DataError> {
+        match parse_short(text) {
+            Some((unscaled, scale)) => Ok(Decimal { unscaled: short_bytes(unscaled), scale }),
+            None => parse(text)
+                .map(|(unscaled, scale)| Decimal { unscaled: unscaled.to_signed_bytes_be(), scale }),
+        }
+    }
+}
+
+/// Returns the number of digits of the unscaled value of a valid number.
+pub(crate) fn precision(text: &[u8]) -> usize {
+    let digits =
+        text.iter().take_while(|byte| !matches!(byte, b'e' | b'E')).filter(|byte| byte.is_ascii_digit());
+    digits.skip_while(|digit| **digit == b'0').count().max(1)
+}
+
+/// Parses an integer, which may be written as `1.0` or `1e3`.
+pub(crate) fn parse_integer(text: &str) -> Option<i128> {
+    let exact = || parse_as(text, usize::MAX, 0).ok()?.try_into().ok();
+    text.parse::<i64>().ok().map(i128::from).or_else(exact)
+}
+
+/// Returns the unscaled value of a number in a type with this precision and scale, in two's complement.
+pub(crate) fn unscaled_bytes(text: &str, precision: usize, scale: i32) -> Result<Vec<u8>, DataError> {
+    let short = parse_short(text).and_then(|(written, written_scale)| {
+        written.checked_mul(10_i64.checked_pow(scale.checked_sub(written_scale)?.try_into().ok()?)?)
+    });
+    match short
+        .filter(|unscaled| (unscaled.unsigned_abs().checked_ilog10().unwrap_or(0) as usize) < precision)
+    {
+        Some(unscaled) => Ok(short_bytes(unscaled)),
+        None => parse_as(text, precision, scale).map(|unscaled| unscaled.to_signed_bytes_be()),
+    }
+}
+
+/// Returns true if a number is a whole multiple of another.
+pub(crate) fn is_multiple(number: &str, unit: &str) -> bool {
+    let (Ok((number, scale)), Ok((unit, unit_scale))) = (parse(number), parse(unit)) else { return false };
+    let factor = BigInt::from(10).pow(scale.abs_diff(unit_scale));
+    let (number, unit) = if scale < unit_scale { (number * factor, unit) } else { (number, unit * factor) };
+    unit != BigInt::ZERO && number % unit == BigInt::ZERO
+}
+
+/// Parses the usual numbers, which have no exponent and fit 64 bits. This is many times faster than [`parse`].
+fn parse_short(text: &str) -> Option<(i64, i32)> {
+    let digits = text.strip_prefix('-').unwrap_or(text);
+    let (mut unscaled, mut scale) = (0_i64, None);
+    for byte in digits.bytes() {
+        match (byte, scale) {
+            (b'0'..=b'9', _) => {
+                unscaled = unscaled.checked_mul(10)?.checked_add((byte - b'0').into())?;
+                scale = scale.map(|scale: i32| scale + 1);
+            }
+            (b'.', None) => scale = Some(0),
+            _ => return None,
+        }
+    }
+    let is_usual = digits.len() <= 40 && digits.starts_with(|c: char| c.is_ascii_digit());
+    is_usual.then_some((if digits.len() < text.len() { -unscaled } else { unscaled }, scale.unwrap_or(0)))
+}
+
+fn short_bytes(number: i64) -> Vec<u8> {
+    let sign_bits = (number ^ (number >> 63)).leading_zeros() as usize;
+    number.to_be_bytes()[(sign_bits - 1) / 8..].to_vec()
 }
 
 /// Returns the unscaled value of a number in a type with this precision and scale. Nothing is rounded.
-pub(crate) fn parse_as(text: &str, precision: usize, scale: i32) -> Result<BigInt, DataError> {
+fn parse_as(text: &str, precision: usize, scale: i32) -> Result<BigInt, DataError> {
     let (written, written_scale) = parse(text)?;
     let most = precision.min(MAX_DECIMAL_DIGITS);
     let error = |fault: String| DataError::new(format!("{} has more than {fault}", shortened(text)));
@@ -62,8 +131,8 @@ pub(crate) fn parse_as(text: &str, precision: usize, scale: i32) -> Result<BigIn
     if unscaled.magnitude().to_string().len() > most { Err(too_long()) } else { Ok(unscaled) }
 }
 
-/// Parses a number such as `-12.50` or `1e3` into its unscaled value and scale.
-pub(crate) fn parse(text: &str) -> Result<(BigInt, i32), DataError> {
+/// Parses a number into its unscaled value and scale.
+fn parse(text: &str) -> Result<(BigInt, i32), DataError> {
     let parsed = || {
         let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
@@ -79,6 +148,22 @@ pub(crate) fn parse(text: &str) -> Result<(BigInt, i32), DataError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn to_json(unscaled: &[u8], scale: i32) -> Option<String> {
+        let mut out = Vec::new();
+        write(unscaled, scale, &mut out).ok().and_then(|()| String::from_utf8(out).ok())
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn short_numbers_give_the_bytes_of_long_ones(text in "-?[0-9]{1,20}(\\.[0-9]{0,4})?|-?12[789]", most in 1..22_usize) {
+            let long = parse_as(&text, most, 3).map(|unscaled| unscaled.to_signed_bytes_be());
+            assert_eq!(unscaled_bytes(&text, most, 3), long);
+            let (unscaled, _) = parse(&text).unwrap();
+            assert_eq!(Decimal::parse(&text).unwrap().unscaled, unscaled.to_signed_bytes_be());
+            assert_eq!(precision(text.as_bytes()), unscaled.magnitude().to_string().len());
+        }
+    }
 
     #[test]
     fn text_keeps_value_and_scale() {

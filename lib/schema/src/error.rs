@@ -54,6 +54,11 @@ impl DataError {
         })
     }
 
+    /// Creates the error for a key that an object has twice.
+    pub(crate) fn set_twice(name: &str) -> DataError {
+        DataError::new("it is set twice").in_field(name)
+    }
+
     pub(crate) fn too_deep() -> DataError {
         DataError::new(format!("the value is nested more than {MAX_DEPTH} levels deep"))
     }

@@ -33,6 +33,15 @@ impl std::fmt::Display for Format {
     }
 }
 
+/// Origin of JSON that is encoded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// Any source. All rules of the schema apply.
+    New,
+    /// Data of the same schema. It may break the rules that other serializers do not check.
+    Decoded,
+}
+
 /// Spelling of values in JSON. JSON Schema data is the same in both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum JsonStyle {

@@ -11,13 +11,17 @@ mod error;
 mod format;
 mod frame;
 mod json;
-mod json_text;
+mod json_input;
+mod json_output;
 mod level;
 pub mod limits;
 mod protobuf;
 mod reference;
 mod schema;
+mod time;
+mod varint;
 
+pub use avro::without_comments;
 pub use compatibility::Incompatibility;
 pub use error::{DataError, SchemaError};
 pub use format::{Format, JsonStyle};

@@ -20,6 +20,11 @@ pub const MAX_JSON_BYTES: usize = 256 << 20;
 /// Digits of a decimal. Converting it takes quadratic time.
 pub const MAX_DECIMAL_DIGITS: usize = 4096;
 
+/// References of a JSON Schema that the validation of one value follows, and further ones for each byte of the value.
+pub const MAX_REFERENCES: usize = 1_000_000;
+/// See [`MAX_REFERENCES`].
+pub const MAX_REFERENCES_PER_BYTE: usize = 100;
+
 /// Number of incompatibilities that one comparison reports.
 pub const MAX_INCOMPATIBILITIES: usize = 100;
 

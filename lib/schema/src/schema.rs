@@ -5,7 +5,7 @@ use prost_reflect::MessageDescriptor;
 use crate::avro::AvroSchema;
 use crate::compatibility::Incompatibility;
 use crate::error::{DataError, SchemaError};
-use crate::format::{Format, JsonStyle};
+use crate::format::{Format, JsonStyle, Origin};
 use crate::frame::{Frame, SchemaId};
 use crate::json::JsonSchema;
 use crate::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES};
@@ -19,7 +19,7 @@ pub struct Schema(Parsed);
 #[derive(Debug)]
 enum Parsed {
     Avro(Box<AvroSchema>),
-    Protobuf(ProtobufSchema),
+    Protobuf(Box<ProtobufSchema>),
     Json(Box<JsonSchema>),
 }
 
@@ -52,7 +52,7 @@ impl Schema {
         }
         Ok(Schema(match format {
             Format::Avro => Parsed::Avro(Box::new(AvroSchema::parse(text, imports)?)),
-            Format::Protobuf => Parsed::Protobuf(ProtobufSchema::parse(text, imports)?),
+            Format::Protobuf => Parsed::Protobuf(Box::new(ProtobufSchema::parse(text, imports)?)),
             Format::Json => Parsed::Json(Box::new(JsonSchema::parse(text, imports)?)),
         }))
     }
@@ -60,7 +60,7 @@ impl Schema {
     /// Parses a `FileDescriptorSet`, as `protoc --descriptor_set_out` and `buf build` write it. Its last file is the
     /// schema, and [`Schema::message`] finds the messages of all files.
     pub fn from_descriptor_set(bytes: &[u8]) -> Result<Schema, SchemaError> {
-        ProtobufSchema::from_descriptor_set(bytes).map(|schema| Schema(Parsed::Protobuf(schema)))
+        ProtobufSchema::from_descriptor_set(bytes).map(|schema| Schema(Parsed::Protobuf(Box::new(schema))))
     }
 
     /// Checks the rules that a new schema must follow to be registered. Data can be read without them.
@@ -194,10 +194,43 @@ impl Schema {
         style: JsonStyle,
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
+        self.encode_from(Origin::New, json, (message, style), out)
+    }
+
+    /// Encodes JSON that was decoded with this schema, like [`Schema::encode`].
+    ///
+    /// It accepts what other serializers write against the rules: an Avro `uuid` that is none, a decimal beyond its
+    /// precision, and a `required` Protobuf field without a value.
+    pub fn encode_again(
+        &self,
+        json: &[u8],
+        message: &Message,
+        style: JsonStyle,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        self.encode_from(Origin::Decoded, json, (message, style), out)
+    }
+
+    /// Returns true if the schema allows only strings, and perhaps null.
+    pub fn has_only_strings(&self) -> bool {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.has_only_strings(),
+            Parsed::Protobuf(_) => false,
+            Parsed::Json(schema) => schema.has_only_strings(),
+        }
+    }
+
+    fn encode_from(
+        &self,
+        origin: Origin,
+        json: &[u8],
+        (message, style): (&Message, JsonStyle),
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
         let start = out.len();
         match &self.0 {
-            Parsed::Avro(schema) => schema.encode(json, style, out),
-            Parsed::Protobuf(schema) => schema.encode(json, message.0.as_ref(), out),
+            Parsed::Avro(schema) => schema.encode(json, style, origin, out),
+            Parsed::Protobuf(schema) => schema.encode(json, message.0.as_ref(), origin, out),
             Parsed::Json(schema) => schema.encode(json, out),
         }
         .inspect_err(|_| out.truncate(start))

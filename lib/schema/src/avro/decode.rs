@@ -1,20 +1,16 @@
-//! Avro's binary encoding to JSON, in one pass and without allocations. Characters that are unsafe for a terminal are
-//! written as escapes.
+//! Avro's binary encoding to JSON, in one pass and without allocations.
 
 use std::io::Write as _;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use kr_text::escape::is_unsafe;
-use serde::Serialize;
 use uuid::Uuid;
 
-use super::time;
-use super::types::{Binary, Branch, DURATION_PARTS, Record, Temporal, Type, TypeId, Types, Wrapping};
-use crate::decimal;
+use super::types::{Binary, Branch, DURATION_PARTS, Record, Type, TypeId, Types, Wrapping};
 use crate::error::DataError;
 use crate::format::JsonStyle;
+use crate::json_output::{self, write_base64, write_chars, write_float, write_integer};
 use crate::limits::{MAX_DEPTH, MAX_JSON_BYTES};
+use crate::time::{self, Temporal};
+use crate::{decimal, varint};
 
 /// Number of items of one value that need no bytes, such as nulls. Their count alone could fill the memory.
 const MAX_EMPTY_ITEMS: usize = 1_000_000;
@@ -41,47 +37,8 @@ pub(super) fn decode(
     }
 }
 
-/// Returns a name as the key of a JSON object, with the colon.
-pub(super) fn key(name: &str) -> String {
-    let mut out = Vec::new();
-    write_chars(name.chars(), &mut out);
-    out.push(b':');
-    String::from_utf8_lossy(&out).into_owned()
-}
-
 fn write_string(bytes: &[u8], out: &mut Vec<u8>) -> Result<(), DataError> {
-    // Without an early exit, the compiler checks many bytes at once.
-    let is_plain = |byte: &u8| (b' '..=b'~').contains(byte) & (*byte != b'"') & (*byte != b'\\');
-    if bytes.iter().fold(true, |all, byte| all & is_plain(byte)) {
-        out.push(b'"');
-        out.extend_from_slice(bytes);
-        out.push(b'"');
-    } else {
-        let text = std::str::from_utf8(bytes).map_err(|_| DataError::new("the string is not valid UTF-8"))?;
-        write_chars(text.chars(), out);
-    }
-    Ok(())
-}
-
-fn write_chars(chars: impl Iterator<Item = char>, out: &mut Vec<u8>) {
-    out.push(b'"');
-    for c in chars {
-        match c {
-            '"' | '\\' => out.extend_from_slice(&[b'\\', c as u8]),
-            ' '..='~' => out.push(c as u8),
-            '\n' => out.extend_from_slice(b"\\n"),
-            '\r' => out.extend_from_slice(b"\\r"),
-            '\t' => out.extend_from_slice(b"\\t"),
-            _ if is_unsafe(c) => {
-                for unit in c.encode_utf16(&mut [0; 2]) {
-                    // Writing to a vector cannot fail.
-                    _ = write!(out, "\\u{unit:04x}");
-                }
-            }
-            _ => out.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
-        }
-    }
-    out.push(b'"');
+    json_output::write_string(bytes, out).map_err(|_| DataError::new("the string is not valid UTF-8"))
 }
 
 #[cold]
@@ -99,7 +56,7 @@ fn read_long(rest: &mut &[u8]) -> Result<i64, DataError> {
         zigzag |= u64::from(byte & 0x7f) << (7 * index);
         if *byte < 0x80 {
             *rest = &rest[index + 1..];
-            return Ok((zigzag >> 1) as i64 ^ -((zigzag & 1) as i64));
+            return Ok(varint::unzigzag(zigzag));
         }
     }
     Err(truncated())
@@ -156,8 +113,8 @@ impl Decoder<'_> {
             }),
             Type::Int(temporal) => read_int(rest).map(|number| self.integer(number.into(), *temporal))?,
             Type::Long(temporal) => read_long(rest).map(|number| self.integer(number, *temporal))?,
-            Type::Float => read_array(rest).map(|bytes| self.float(f32::from_le_bytes(bytes)))?,
-            Type::Double => read_array(rest).map(|bytes| self.float(f64::from_le_bytes(bytes)))?,
+            Type::Float => read_array(rest).map(|bytes| write_float(f32::from_le_bytes(bytes), self.out))?,
+            Type::Double => read_array(rest).map(|bytes| write_float(f64::from_le_bytes(bytes), self.out))?,
             Type::Bytes(logical) => read_bytes(rest).and_then(|bytes| self.binary(bytes, *logical))?,
             Type::Fixed(fixed) => {
                 read_fixed(rest, fixed.size).and_then(|bytes| self.binary(bytes, fixed.logical))?
@@ -175,6 +132,10 @@ impl Decoder<'_> {
                 this.out.push(b':');
                 this.value(*values, depth + 1).map_err(|error| error.in_field(&String::from_utf8_lossy(key)))
             })?,
+            Type::Record(record) if record.is_decimal && self.is_readable => {
+                let scale = read_int(rest)?;
+                decimal::write(read_bytes(rest)?, scale, self.out)?;
+            }
             Type::Record(record) => self.record(record, depth)?,
             Type::Union(branches) => {
                 read_choice(rest, branches, "branch").and_then(|branch| self.branch(branch, depth))?
@@ -185,28 +146,14 @@ impl Decoder<'_> {
 
     fn integer(&mut self, number: i64, temporal: Option<Temporal>) {
         if !temporal.is_some_and(|temporal| self.is_readable && time::write(temporal, number, self.out)) {
-            self.out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-        }
-    }
-
-    fn float<F: Copy + Into<f64> + Serialize>(&mut self, number: F) {
-        match number.into() {
-            f64::INFINITY => self.out.extend_from_slice(b"\"Infinity\""),
-            f64::NEG_INFINITY => self.out.extend_from_slice(b"\"-Infinity\""),
-            wide if wide.is_nan() => self.out.extend_from_slice(b"\"NaN\""),
-            // Writing to a vector cannot fail.
-            _ => _ = serde_json::to_writer(&mut *self.out, &number),
+            write_integer(number, self.out);
         }
     }
 
     fn binary(&mut self, mut bytes: &[u8], logical: Binary) -> Result<(), DataError> {
         match logical {
             _ if !self.is_readable => write_chars(bytes.iter().copied().map(char::from), self.out),
-            Binary::Plain => {
-                let start = self.out.len() + 1;
-                self.out.resize(start + bytes.len().div_ceil(3) * 4 + 1, b'"');
-                STANDARD.encode_slice(bytes, &mut self.out[start..]).map_err(DataError::new)?;
-            }
+            Binary::Plain => write_base64(bytes, self.out),
             Binary::Decimal { scale, .. } => decimal::write(bytes, scale, self.out)?,
             Binary::BigDecimal => decimal::write(read_bytes(&mut bytes)?, read_int(&mut bytes)?, self.out)?,
             Binary::Uuid => {

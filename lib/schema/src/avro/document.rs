@@ -18,7 +18,7 @@ const TYPE_KEYS: [&str; 10] =
 const FIELD_KEYS: [&str; 6] = ["aliases", "default", "doc", "name", "order", "type"];
 
 /// Attributes that affect data.
-const LOGICAL_KEYS: [&str; 3] = ["logicalType", "precision", "scale"];
+const LOGICAL_KEYS: [&str; 5] = ["logicalType", "precision", "scale", "connect.name", "connect.parameters"];
 
 type Object = Map<String, Value>;
 

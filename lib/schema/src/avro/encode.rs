@@ -6,14 +6,15 @@ use base64::alphabet;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use uuid::Uuid;
 
-use super::input::{Json, JsonKind};
-use super::time::{self, TimeError};
-use super::types::{Binary, Branch, DURATION_PARTS, Fixed, Record, Temporal, Type, TypeId, Types, Wrapping};
+use super::types::{Binary, Branch, DURATION_PARTS, Fixed, Record, Type, TypeId, Types, Wrapping};
 use super::union::rank;
-use crate::decimal;
+use crate::decimal::{self, Decimal};
 use crate::error::{DataError, shortened};
-use crate::format::JsonStyle;
+use crate::format::{JsonStyle, Origin};
+use crate::json_input::{Json, JsonKind};
 use crate::limits::{MAX_DEPTH, MAX_JSON_BYTES};
+use crate::time::{self, Temporal};
+use crate::varint;
 
 /// Base64 with or without padding.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
@@ -32,12 +33,13 @@ pub(super) fn encode(
     types: &Types,
     json: &[u8],
     style: JsonStyle,
+    origin: Origin,
     out: &mut Vec<u8>,
 ) -> Result<(), DataError> {
     let json = Json::parse(json)?;
     let spelling = if style == JsonStyle::Readable { Spelling::Readable } else { Spelling::Standard };
     let work_left = json.0.len().saturating_mul(4 * MAX_DEPTH).saturating_add(MAX_JSON_BYTES);
-    let mut encoder = Encoder { types, out, spelling, work_left };
+    let mut encoder = Encoder { types, out, spelling, origin, work_left };
     if types.is_raw_bytes() {
         let bytes = encoder.binary(json, Binary::Plain)?;
         encoder.out.extend(bytes);
@@ -55,12 +57,7 @@ enum Spelling {
 }
 
 fn write_long(number: i64, out: &mut Vec<u8>) {
-    let mut zigzag = ((number << 1) ^ (number >> 63)) as u64;
-    while zigzag >= 0x80 {
-        out.push(zigzag as u8 | 0x80);
-        zigzag >>= 7;
-    }
-    out.push(zigzag as u8);
+    varint::write(varint::zigzag(number), out);
 }
 
 fn write_count(count: usize, out: &mut Vec<u8>) {
@@ -72,25 +69,19 @@ fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-/// Returns an integer, which may be written as `1.0` or `1e3`, or as a date or time.
+/// Returns an integer, which may be written as `1.0`, `1e3` or `"1"`, or as a date or time.
 fn integer<N: TryFrom<i128>>(
     json: Json<'_>,
     temporal: Option<Temporal>,
     wanted: &str,
 ) -> Result<N, DataError> {
     let number = match temporal {
-        Some(temporal) if json.kind() != JsonKind::Number => {
-            time::parse(temporal, &json.string(time::wanted(temporal))?).map_err(|error| match error {
-                TimeError::Syntax => json.mismatch(time::wanted(temporal)),
-                TimeError::TooPrecise(digits) => {
-                    json.mismatch(format!("seconds with at most {digits} digits after the point"))
-                }
-            })?
-        }
+        Some(temporal) if json.kind() != JsonKind::Number => time::parse(temporal, json)?,
         _ => {
-            let text = json.expect(JsonKind::Number, wanted)?;
-            let exact = || decimal::parse_as(text, usize::MAX, 0).ok()?.try_into().ok();
-            text.parse().ok().or_else(exact).ok_or_else(|| json.mismatch(wanted))?
+            // A text such as "007" is no number in JSON, and would lose its zeros.
+            let is_number =
+                |_: &i128| json.kind() == JsonKind::Number || Json::parse(json.unquoted().as_bytes()).is_ok();
+            decimal::parse_integer(json.unquoted()).filter(is_number).ok_or_else(|| json.mismatch(wanted))?
         }
     };
     N::try_from(number).map_err(|_| DataError::new(format!("{json} is out of range for {wanted}")))
@@ -110,7 +101,8 @@ fn uuid(json: Json<'_>) -> Result<Uuid, DataError> {
 fn duration(json: Json<'_>) -> Result<Vec<u8>, DataError> {
     let mut numbers = [0_u32; 3];
     json.expect(JsonKind::Object, "an object with months, days and milliseconds")?;
-    for (key, value) in json.members()? {
+    json.check_keys()?;
+    for (key, value) in json.members()?.flatten() {
         let Some(index) = DURATION_PARTS.iter().position(|part| *part == key) else {
             return Err(DataError::new("a duration has only months, days and milliseconds").in_field(&key));
         };
@@ -124,6 +116,7 @@ struct Encoder<'a> {
     types: &'a Types,
     out: &'a mut Vec<u8>,
     spelling: Spelling,
+    origin: Origin,
     /// Bytes that may still be examined. Trying the branches of nested unions takes exponential time, and defaults can
     /// contain each other.
     work_left: usize,
@@ -148,6 +141,12 @@ impl Encoder<'_> {
             }
             Type::Array(items) => self.array(*items, json, depth + 1),
             Type::Map(values) => self.map(*values, json, depth + 1),
+            Type::Record(record) if record.is_decimal && json.kind() != JsonKind::Object => {
+                let Decimal { unscaled, scale } = Decimal::parse(json.unquoted())?;
+                write_long(scale.into(), self.out);
+                write_bytes(&unscaled, self.out);
+                Ok(())
+            }
             Type::Record(record) => self.record(record, json, depth + 1),
             Type::Union(branches) => self.union(branches, json, depth),
             scalar => self.scalar(scalar, json),
@@ -159,6 +158,11 @@ impl Encoder<'_> {
             Type::Boolean => {
                 self.out.push(u8::from(json.expect(JsonKind::Boolean, "true or false")? == "true"))
             }
+            Type::Int(None) | Type::Long(None)
+                if self.spelling == Spelling::Default && json.kind() == JsonKind::String =>
+            {
+                return Err(json.mismatch("a number"));
+            }
             Type::Int(temporal) => write_long(integer::<i32>(json, *temporal, "an int")?.into(), self.out),
             Type::Long(temporal) => write_long(integer(json, *temporal, "a long")?, self.out),
             Type::Float => self.out.extend(float::<f32>(json, "a float")?.to_le_bytes()),
@@ -166,7 +170,7 @@ impl Encoder<'_> {
             Type::Bytes(logical) => write_bytes(&self.binary(json, *logical)?, self.out),
             Type::Fixed(fixed) => self.fixed(fixed, json)?,
             Type::String { is_uuid } => {
-                if *is_uuid && self.spelling == Spelling::Readable {
+                if *is_uuid && self.spelling == Spelling::Readable && self.origin == Origin::New {
                     uuid(json)?;
                 }
                 write_bytes(json.string("a string")?.as_bytes(), self.out);
@@ -190,7 +194,7 @@ impl Encoder<'_> {
 
     fn binary(&self, json: Json<'_>, logical: Binary) -> Result<Vec<u8>, DataError> {
         // A decimal may be in quotes, for the sake of programs that round JSON numbers.
-        let number = json.0.trim_matches('"');
+        let number = json.unquoted();
         match logical {
             _ if self.is_literal(json) => {
                 let bytes: Result<_, _> = json.string("")?.chars().map(u8::try_from).collect();
@@ -201,11 +205,12 @@ impl Encoder<'_> {
                 BASE64.decode(&*text).map_err(|_| json.mismatch("bytes in base64"))
             }
             Binary::Decimal { precision, scale } => {
-                Ok(decimal::parse_as(number, precision, scale)?.to_signed_bytes_be())
+                let precision = if self.origin == Origin::New { precision } else { usize::MAX };
+                decimal::unscaled_bytes(number, precision, scale)
             }
             Binary::BigDecimal => {
-                let ((unscaled, scale), mut bytes) = (decimal::parse(number)?, Vec::new());
-                write_bytes(&unscaled.to_signed_bytes_be(), &mut bytes);
+                let (Decimal { unscaled, scale }, mut bytes) = (Decimal::parse(number)?, Vec::new());
+                write_bytes(&unscaled, &mut bytes);
                 write_long(scale.into(), &mut bytes);
                 Ok(bytes)
             }
@@ -230,38 +235,45 @@ impl Encoder<'_> {
         Ok(())
     }
 
-    fn array(&mut self, items: TypeId, json: Json<'_>, depth: usize) -> Result<(), DataError> {
-        let values = json.items()?;
-        if !values.is_empty() {
-            write_count(values.len(), self.out);
+    /// Writes the only block of an array or map. `items` writes them, and returns their number.
+    fn block(&mut self, items: impl FnOnce(&mut Self) -> Result<usize, DataError>) -> Result<(), DataError> {
+        let position = varint::reserve(self.out);
+        let count = items(self)?;
+        if count > 0 {
+            varint::fill(position, varint::zigzag(count as i64), self.out);
+            self.out.push(0);
         }
-        for (index, value) in values.into_iter().enumerate() {
-            self.value(items, value, depth).map_err(|error| error.in_item(index))?;
-        }
-        self.out.push(0);
         Ok(())
     }
 
+    fn array(&mut self, items: TypeId, json: Json<'_>, depth: usize) -> Result<(), DataError> {
+        self.block(|this| {
+            json.items()?.try_fold(0, |index, value| {
+                this.value(items, value, depth).map(|()| index + 1).map_err(|error| error.in_item(index))
+            })
+        })
+    }
+
     fn map(&mut self, values: TypeId, json: Json<'_>, depth: usize) -> Result<(), DataError> {
-        let members = json.members()?;
-        if !members.is_empty() {
-            write_count(members.len(), self.out);
-        }
-        for (key, value) in members {
-            write_bytes(key.as_bytes(), self.out);
-            self.value(values, value, depth).map_err(|error| error.in_field(&key))?;
-        }
-        self.out.push(0);
-        Ok(())
+        json.check_keys()?;
+        self.block(|this| {
+            json.members()?.flatten().try_fold(0, |count, (key, value)| {
+                write_bytes(key.as_bytes(), this.out);
+                this.value(values, value, depth).map(|()| count + 1).map_err(|error| error.in_field(&key))
+            })
+        })
     }
 
     fn record(&mut self, record: &Record, json: Json<'_>, depth: usize) -> Result<(), DataError> {
         let mut values = vec![None; record.fields.len()];
-        for (key, value) in json.members()? {
-            let error = match record.positions.get(&*key) {
+        for (index, member) in json.members()?.enumerate() {
+            let (key, value) = member?;
+            // Most input has the order of the schema.
+            let is_in_order = record.fields.get(index).is_some_and(|field| field.name == key);
+            let error = match if is_in_order { Some(&index) } else { record.positions.get(&*key) } {
                 Some(position) if values[*position].replace(value).is_none() => continue,
                 None if self.spelling == Spelling::Default => continue,
-                Some(_) => DataError::new("it is set twice"),
+                Some(_) => return Err(DataError::set_twice(&key)),
                 None => {
                     let names: Vec<String> = record.fields.iter().map(|field| field.name.clone()).collect();
                     DataError::unknown_field(&record.name.full, &key, &names)
@@ -295,7 +307,8 @@ impl Encoder<'_> {
         if json.kind() != JsonKind::Object || self.spelling == Spelling::Default {
             return None;
         }
-        let [(label, inner)]: [_; 1] = json.members().ok()?.try_into().ok()?;
+        let mut parts = json.members().ok()?;
+        let (Some(Ok((label, inner))), None) = (parts.next(), parts.next()) else { return None };
         let members = || branches.iter().map(|branch| &self.types[branch.type_id]).enumerate();
         let mut by_short_name =
             members().filter(|(_, member)| member.name().is_some_and(|name| name.short() == label));
@@ -335,6 +348,14 @@ impl Encoder<'_> {
         self.spend(branches.len())?;
         let types = self.types;
         let member = |position: usize| &types[branches[position].type_id];
+        // Most unions only make a type optional, so that there is nothing to choose.
+        let mut possible =
+            (0..branches.len()).filter(|position| rank(member(*position), json.kind()).is_some());
+        if let (Some(position), None) = (possible.next(), possible.next())
+            && self.unwrapped(branches, json).is_none()
+        {
+            return self.branch(branches, (position, json), depth);
+        }
         let is_plain = |part: Json<'_>| part.0.len() == json.0.len();
         let is_plain_record = |(position, part): (usize, Json<'_>)| {
             is_plain(part) && matches!(member(position), Type::Record(_))
@@ -363,7 +384,7 @@ impl Encoder<'_> {
             &Vec::from_iter((0..branches.len()).map(|position| member(position).label())).join(", "),
         );
         Err(match (wrapped, errors.len()) {
-            (_, 0) => json.mismatch(format!("one of the types {labels}")),
+            (_, 0) => json.mismatch(&format!("one of the types {labels}")),
             (Some(index), _) => errors.swap_remove(index).1,
             (None, 1) => errors.swap_remove(0).1,
             (None, _) => {

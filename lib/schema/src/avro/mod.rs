@@ -6,15 +6,14 @@
 //! ```
 //! Data is always read with the schema that wrote it, so there is no resolution between two schemas.
 
+mod comments;
 mod compatibility;
 mod decode;
 mod document;
 mod encode;
-mod input;
 mod parse;
 #[cfg(test)]
 mod tests;
-mod time;
 mod types;
 mod union;
 
@@ -22,10 +21,12 @@ use serde_json::Value;
 
 use crate::compatibility::Incompatibility;
 use crate::error::{DataError, SchemaError};
-use crate::format::JsonStyle;
+use crate::format::{JsonStyle, Origin};
 use crate::reference::Import;
 use document::{Documents, Form};
-use types::Types;
+use types::{Binary, Type, Types};
+
+pub use comments::without_comments;
 
 /// Parsed Avro schema.
 #[derive(Debug)]
@@ -39,7 +40,7 @@ pub(crate) struct AvroSchema {
 impl AvroSchema {
     pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<Self, SchemaError> {
         let json = |text: &str, what: &str| {
-            serde_json::from_str::<Value>(text)
+            serde_json::from_str::<Value>(&without_comments(text))
                 .map_err(|error| SchemaError::Invalid(format!("{what} is not valid JSON: {error}")))
         };
         let root = json(text, "the schema")?;
@@ -82,8 +83,27 @@ impl AvroSchema {
         decode::decode(&self.types, data, style, out)
     }
 
-    pub(crate) fn encode(&self, json: &[u8], style: JsonStyle, out: &mut Vec<u8>) -> Result<(), DataError> {
-        encode::encode(&self.types, json, style, out)
+    pub(crate) fn encode(
+        &self,
+        json: &[u8],
+        style: JsonStyle,
+        origin: Origin,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        encode::encode(&self.types, json, style, origin, out)
+    }
+
+    /// Returns true if each value is null or a string in JSON.
+    pub(crate) fn has_only_strings(&self) -> bool {
+        let is_string = |found: &Type| match found {
+            Type::Bytes(logical) => *logical == Binary::Plain,
+            Type::Fixed(fixed) => matches!(fixed.logical, Binary::Plain | Binary::Uuid),
+            _ => matches!(found, Type::Null | Type::String { .. } | Type::Enum(_)),
+        };
+        match &self.types[self.types.root] {
+            Type::Union(branches) => branches.iter().all(|branch| is_string(&self.types[branch.type_id])),
+            root => is_string(root),
+        }
     }
 
     pub(crate) fn incompatibilities_with_writer(&self, writer: &Self) -> Vec<Incompatibility> {

@@ -7,11 +7,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::document::invalid;
-use super::types::{
-    Binary, Branch, Enum, Field, Fixed, Name, Record, Temporal, Type, TypeId, Types, Wrapping,
-};
+use super::types::{Binary, Branch, Enum, Field, Fixed, Name, Record, Type, TypeId, Types, Wrapping};
 use super::union;
 use crate::error::SchemaError;
+use crate::json_output;
+use crate::limits::MAX_DECIMAL_DIGITS;
+use crate::time::Temporal;
+
+/// Times of Kafka Connect and Debezium, which have a `connect.name` instead of a logical type: name, Avro type, meaning.
+const CONNECT_TIMES: [(&str, &str, Temporal); 10] = [
+    ("org.apache.kafka.connect.data.Date", "int", Temporal::Date),
+    ("org.apache.kafka.connect.data.Time", "int", Temporal::Time(3)),
+    ("org.apache.kafka.connect.data.Timestamp", "long", Temporal::Timestamp(3)),
+    ("io.debezium.time.Date", "int", Temporal::Date),
+    ("io.debezium.time.Time", "int", Temporal::Time(3)),
+    ("io.debezium.time.MicroTime", "long", Temporal::Time(6)),
+    ("io.debezium.time.NanoTime", "long", Temporal::Time(9)),
+    // These are columns without a time zone.
+    ("io.debezium.time.Timestamp", "long", Temporal::LocalTimestamp(3)),
+    ("io.debezium.time.MicroTimestamp", "long", Temporal::LocalTimestamp(6)),
+    ("io.debezium.time.NanoTimestamp", "long", Temporal::LocalTimestamp(9)),
+];
+
+const CONNECT_DECIMAL: &str = "org.apache.kafka.connect.data.Decimal";
+const DEBEZIUM_DECIMAL: &str = "io.debezium.data.VariableScaleDecimal";
 
 /// Parses the JSON of [`Form::Complete`](super::document::Form::Complete).
 pub(super) fn parse(json: &Value) -> Result<Types, SchemaError> {
@@ -97,8 +116,8 @@ impl TypesBuilder {
         Ok(match json.as_str().or(json["type"].as_str()).unwrap_or_default() {
             "null" => Type::Null,
             "boolean" => Type::Boolean,
-            "int" => Type::Int(time_in_int(logical)),
-            "long" => Type::Long(time_in_long(logical)),
+            "int" => Type::Int(time_in_int(logical).or_else(|| connect_time(json))),
+            "long" => Type::Long(time_in_long(logical).or_else(|| connect_time(json))),
             "float" => Type::Float,
             "double" => Type::Double,
             "bytes" => Type::Bytes(binary(json, None)),
@@ -113,7 +132,8 @@ impl TypesBuilder {
     }
 
     fn record(&mut self, json: &Value) -> Result<Record, SchemaError> {
-        let mut record = Record { name: name(json), fields: Vec::new(), positions: BTreeMap::new() };
+        let mut record =
+            Record { name: name(json), fields: Vec::new(), positions: BTreeMap::new(), is_decimal: false };
         for field in json["fields"].as_array().into_iter().flatten() {
             let name = field["name"].as_str().unwrap_or_default();
             if record.positions.insert(name.to_owned(), record.fields.len()).is_some() {
@@ -121,14 +141,31 @@ impl TypesBuilder {
             }
             record.fields.push(Field {
                 name: name.to_owned(),
-                key: super::decode::key(name),
+                key: json_output::key(name),
                 type_id: self.add(&field["type"])?,
                 aliases: aliases(field),
                 default: field.get("default").map(Value::to_string),
             });
         }
+        if let [scale, value] = &record.fields[..] {
+            let types = (&self.types[scale.type_id.0], &self.types[value.type_id.0]);
+            record.is_decimal = matches!(types, (Type::Int(None), Type::Bytes(Binary::Plain)))
+                && (record.name.full == DEBEZIUM_DECIMAL || json["connect.name"] == DEBEZIUM_DECIMAL);
+        }
         Ok(record)
     }
+}
+
+fn connect_time(json: &Value) -> Option<Temporal> {
+    let found =
+        CONNECT_TIMES.iter().find(|(name, base, _)| json["connect.name"] == *name && json["type"] == *base);
+    found.map(|(.., temporal)| *temporal)
+}
+
+fn connect_decimal(json: &Value) -> Option<Binary> {
+    let scale = json["connect.parameters"]["scale"].as_str()?.parse().ok()?;
+    (json["connect.name"] == CONNECT_DECIMAL)
+        .then_some(Binary::Decimal { precision: MAX_DECIMAL_DIGITS, scale })
 }
 
 fn time_in_int(logical: &str) -> Option<Temporal> {
@@ -154,11 +191,11 @@ fn time_in_long(logical: &str) -> Option<Temporal> {
 /// Returns the logical type of `bytes`, or of a `fixed` with this size.
 fn binary(json: &Value, size: Option<usize>) -> Binary {
     match (json["logicalType"].as_str(), size) {
-        (Some("decimal"), _) => decimal(json).unwrap_or(Binary::Plain),
+        (Some("decimal"), _) => decimal(json).or_else(|| connect_decimal(json)).unwrap_or(Binary::Plain),
         (Some("big-decimal"), None) => Binary::BigDecimal,
         (Some("uuid"), Some(16)) => Binary::Uuid,
         (Some("duration"), Some(12)) => Binary::Duration,
-        _ => Binary::Plain,
+        _ => connect_decimal(json).unwrap_or(Binary::Plain),
     }
 }
 

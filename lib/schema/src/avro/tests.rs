@@ -27,6 +27,9 @@ fn logical(base: &str, name: &str) -> String {
 
 const MONEY: &str = "{'type':'bytes','logicalType':'decimal','precision':5,'scale':2}";
 
+const VARIABLE: &str = "{'type':'record','name':'io.debezium.data.VariableScaleDecimal',\
+    'fields':[{'name':'scale','type':'int'},{'name':'value','type':'bytes'}]}";
+
 fn decode_as(schema: &Schema, data: &[u8], style: JsonStyle) -> Result<String, String> {
     let mut out = Vec::new();
     schema.decode(data, &Message::default(), style, &mut out).map_err(|error| error.to_string())?;
@@ -135,6 +138,7 @@ fn schemas_that_registries_contain_are_read_although_they_break_rules() {
 fn logical_types_are_readable_and_exact() {
     let fixed = |size, rest| format!("{{'type':'fixed','name':'F','size':{size},{rest}}}");
     let long = |name| logical("long", name);
+    let connect = |base, name| format!("{{'type':'{base}','connect.name':'{name}'}}");
     for (schema, readable, standard) in [
         (logical("int", "date"), "'2000-02-29'", "11016"),
         (logical("int", "date"), "'9999-12-31'", "2932896"),
@@ -158,6 +162,18 @@ fn logical_types_are_readable_and_exact() {
             "'aaaabbbbÿÿÿÿ'",
         ),
         (fixed(2, "'logicalType':'unknown'"), "'YWI='", "'ab'"),
+        (connect("int", "io.debezium.time.Date"), "'2000-02-29'", "11016"),
+        (connect("int", "io.debezium.time.Time"), "'00:00:01.001'", "1001"),
+        (connect("long", "io.debezium.time.NanoTime"), "'00:00:00.000000007'", "7"),
+        (connect("long", "io.debezium.time.MicroTimestamp"), "'1970-01-01T00:00:01.000002'", "1000002"),
+        (connect("long", "io.debezium.time.Date"), "5", "5"),
+        (connect("long", "org.apache.kafka.connect.data.Timestamp"), "'1970-01-01T00:00:00.005Z'", "5"),
+        (
+            "{'type':'bytes','connect.name':'org.apache.kafka.connect.data.Decimal','connect.parameters':{'scale':'2'}}".to_owned(),
+            "0.97",
+            "'a'",
+        ),
+        (format!("['null',{VARIABLE}]"), "0.097", "{'io.debezium.data.VariableScaleDecimal':{'scale':3,'value':'a'}}"),
         ("'float'".to_owned(), "0.1", "0.1"),
         ("'double'".to_owned(), "'-Infinity'", "'-Infinity'"),
         ("'string'".to_owned(), r"'ä\n\u001b\u202e'", r"'ä\n\u001b\u202e'"),
@@ -204,6 +220,9 @@ fn input_may_use_other_spellings_and_leave_out_defaults() {
         (MONEY.to_owned(), "'1.5'", "1.50"),
         (MONEY.to_owned(), "1.2300e2", "123.00"),
         ("'long'".to_owned(), " 1.0e3 ", "1000"),
+        ("['null','long']".to_owned(), "'5'", "5"),
+        ("['long','string']".to_owned(), "'5'", "'5'"),
+        (format!("['null',{VARIABLE}]"), "{'scale':1,'value':'YQ=='}", "9.7"),
         (defaults, "{}", "{'b':'YWI=','u':{'long':1}}"),
     ] {
         assert_eq!(convert(&schema, input, JsonStyle::Readable), output, "{schema}");
@@ -236,6 +255,13 @@ fn errors_of_input_name_the_field() {
         (twins, "{}", "the value fits A and B: write it as {'A': ...}"),
         ("'int'", "2147483648", "2147483648 is out of range for an int"),
         ("'long'", "1.5", "expected a long, found 1.5"),
+        ("'long'", "'007'", "expected a long, found '007'"),
+        ("{'type':'map','values':'int'}", "{'a':1,'b':2,'a':3}", "field a: it is set twice"),
+        (
+            &instant,
+            "'2016-12-31T23:59:60Z'",
+            "expected a timestamp with an offset, such as '2025-01-31T12:30:00Z', found '2016-12-31T23:59:60Z'",
+        ),
         ("'float'", "1e39", "1e39 is out of range for a float"),
         (
             &instant,
@@ -250,6 +276,34 @@ fn errors_of_input_name_the_field() {
     ] {
         assert_eq!(convert(schema, input, JsonStyle::Readable), error);
     }
+}
+
+#[test]
+fn comments_are_allowed_outside_strings() {
+    let schema = parse(
+        "/* a ' */ {'type':'enum', // b\r\n'name':'E','doc':'\\' /* c */ //','symbols':['A'/**/]} // d",
+    );
+    assert_eq!(schema.text(), r#"{"type":"enum","name":"E","doc":"\" /* c */ //","symbols":["A"]}"#);
+    assert!(parse_with("/*\n*/ 'int' /*", &[]).unwrap_err().to_string().ends_with("line 2 column 10"));
+}
+
+#[test]
+fn decoded_values_that_break_a_rule_can_be_written_again() {
+    for (schema, data) in [(logical("string", "uuid"), &b"\x06n/a"[..]), (MONEY.to_owned(), b"\x06\x7f\0\0")]
+    {
+        let (schema, mut out) = (parse(&schema), Vec::new());
+        let json = decode_as(&schema, data, JsonStyle::Readable).unwrap();
+        assert!(encode_as(&schema, &json, JsonStyle::Readable).is_err(), "{json}");
+        schema.encode_again(json.as_bytes(), &Message::default(), JsonStyle::Readable, &mut out).unwrap();
+        assert_eq!(out, data);
+    }
+}
+
+#[test]
+fn long_arrays_have_a_count_of_several_bytes() {
+    let (schema, json) = (parse("{'type':'array','items':'boolean'}"), json!(vec![true; 9000]).to_string());
+    let data = encode_as(&schema, &json, JsonStyle::Readable).unwrap();
+    assert_eq!((&data[..4], data.len()), (&[0xd0, 0x8c, 1, 1][..], 9004));
 }
 
 #[test]

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Index;
 
+use crate::time::Temporal;
+
 /// Position of a type in its table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TypeId(pub usize);
@@ -93,15 +95,6 @@ impl fmt::Display for Type {
     }
 }
 
-/// Logical type of an `int` or `long`. The numbers are the digits of the fraction of a second: 3, 6 or 9.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Temporal {
-    Date,
-    Time(u32),
-    Timestamp(u32),
-    LocalTimestamp(u32),
-}
-
 /// Logical type of `bytes` or a `fixed`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Binary {
@@ -156,6 +149,8 @@ pub(super) struct Record {
     pub fields: Vec<Field>,
     /// Position of each field by its name.
     pub positions: BTreeMap<String, usize>,
+    /// True for Debezium's `VariableScaleDecimal`, whose fields are the scale and the unscaled value.
+    pub is_decimal: bool,
 }
 
 #[derive(Debug)]

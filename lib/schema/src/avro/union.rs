@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use super::input::JsonKind;
 use super::types::{Binary, Branch, DURATION_PARTS, Fixed, Type, Types, Wrapping};
+use crate::json_input::JsonKind;
+use crate::json_output;
 
 /// Returns the kind of JSON of the usual values of a type, and of its unusual ones.
 fn kinds(branch: &Type) -> (JsonKind, Option<JsonKind>) {
@@ -21,6 +22,7 @@ fn kinds(branch: &Type) -> (JsonKind, Option<JsonKind>) {
         },
         Type::String { .. } | Type::Enum(_) => (JsonKind::String, None),
         Type::Array(_) => (JsonKind::Array, None),
+        Type::Record(record) if record.is_decimal => (JsonKind::Number, None),
         Type::Map(_) | Type::Record(_) => (JsonKind::Object, None),
     }
 }
@@ -32,7 +34,7 @@ pub(super) fn label_branches(types: &mut Types) {
         let members: Vec<&Type> = branches.iter().map(|branch| &types[branch.type_id]).collect();
         let labelled = branches.iter().zip(wrappings(&members)).map(|(branch, wrapping)| Branch {
             type_id: branch.type_id,
-            key: super::decode::key(types[branch.type_id].label()),
+            key: json_output::key(types[branch.type_id].label()),
             wrapping,
         });
         types.all[index] = Type::Union(labelled.collect());
@@ -72,14 +74,21 @@ fn wrappings(members: &[&Type]) -> Vec<Wrapping> {
 /// tried first: types that accept few values, and numbers that lose no digits.
 pub(super) fn rank(branch: &Type, kind: JsonKind) -> Option<u8> {
     let (usual, unusual) = kinds(branch);
-    let is_binary = matches!(branch, Type::Bytes(_) | Type::Fixed(_));
     if usual != kind {
-        return (unusual == Some(kind) || is_binary && kind == JsonKind::String).then_some(u8::MAX);
+        let is_other_spelling = match branch {
+            Type::Bytes(_) | Type::Fixed(_) | Type::Int(_) | Type::Long(_) if kind == JsonKind::String => {
+                true
+            }
+            Type::Record(record) => record.is_decimal && matches!(kind, JsonKind::String | JsonKind::Object),
+            _ => unusual == Some(kind),
+        };
+        return is_other_spelling.then_some(u8::MAX);
     }
     Some(match branch {
         Type::Bytes(Binary::Plain) | Type::Fixed(Fixed { logical: Binary::Plain, .. }) | Type::Float => 3,
         Type::String { .. } | Type::Double | Type::Map(_) => 2,
         Type::Bytes(_) | Type::Fixed(_) => 1,
+        Type::Record(record) if record.is_decimal => 1,
         _ => 0,
     })
 }

@@ -8,6 +8,7 @@ use referencing::{Draft, Registry, Retrieve, Uri};
 use serde_json::Value;
 
 use super::subschema::Subschema;
+use super::work_limit::{self, ReferenceCounter};
 use crate::error::{SchemaError, shortened};
 use crate::limits::MAX_DEPTH;
 use crate::reference::Import;
@@ -100,6 +101,15 @@ impl Documents {
         external_references(&self.root).into_iter().filter(is_import).map(str::to_owned).collect()
     }
 
+    /// Returns true if both have the same documents.
+    pub(super) fn equals(&self, other: &Documents) -> bool {
+        let is_shared = |import| other.imports.0.contains(import);
+        self.root == other.root
+            && self.imports.0.len() == other.imports.0.len()
+            && self.imports.0.iter().all(is_shared)
+    }
+
+    /// Returns a validator that needs [`work_limit::run`].
     pub(super) fn validator(&self) -> Result<Validator, SchemaError> {
         // The validator follows such a chain by recursion, and has no limit of its own.
         if self.root().has_chain_longer_than(MAX_DEPTH) {
@@ -107,9 +117,23 @@ impl Documents {
                 "references are nested more than {MAX_DEPTH} levels deep"
             )));
         }
-        let options = jsonschema::options().with_draft(self.draft).with_retriever(self.imports.clone());
+        let counted = |document: &Value| {
+            let mut document = document.clone();
+            work_limit::add_counters(&mut document, self.draft);
+            document
+        };
+        // The schema as it was written gives the errors, which have paths.
+        let plain = self.build(&self.root, self.imports.clone())?;
+        let imports = self.imports.0.iter().map(|(name, document)| (name.clone(), counted(document)));
+        // This fails only if a reference leads into a keyword that its draft ignores.
+        Ok(self.build(&counted(&self.root), Imports(imports.collect())).unwrap_or(plain))
+    }
+
+    fn build(&self, root: &Value, imports: Imports) -> Result<Validator, SchemaError> {
+        let options = jsonschema::options().with_draft(self.draft).with_retriever(imports);
+        let options = options.with_keyword(work_limit::KEYWORD, |_, _, _| Ok(Box::new(ReferenceCounter)));
         // Some serializers do not check `format`, and what they wrote must be accepted again.
-        options.should_validate_formats(false).build(&self.root).map_err(|error| {
+        options.should_validate_formats(false).build(root).map_err(|error| {
             let reason = shortened(&error.to_string());
             SchemaError::Invalid(match error.instance_path().as_str() {
                 "" => reason,

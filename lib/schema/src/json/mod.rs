@@ -5,10 +5,10 @@
 
 mod compatibility;
 mod documents;
-mod keywords;
 mod subschema;
 #[cfg(test)]
 mod tests;
+mod work_limit;
 
 use std::sync::OnceLock;
 
@@ -18,9 +18,12 @@ use jsonschema::{ValidationError, Validator};
 use serde_json::Value;
 
 use self::documents::Documents;
+use self::subschema::{Subschema, Types};
 use crate::compatibility::Incompatibility;
 use crate::error::{DataError, SchemaError, shortened};
-use crate::json_text;
+use crate::json_input::{Json, JsonKind};
+use crate::json_output::write_compact;
+use crate::limits::{MAX_DEPTH, MAX_REFERENCES, MAX_REFERENCES_PER_BYTE};
 use crate::reference::Import;
 
 #[derive(Debug)]
@@ -64,23 +67,80 @@ impl JsonSchema {
         self.value.get("title")?.as_str().map(str::to_owned)
     }
 
+    pub(crate) fn has_only_strings(&self) -> bool {
+        let allowed = Types::named("string");
+        let is_string = |parts: &[Subschema<'_>]| {
+            parts.iter().any(|part| part.types().without(allowed).without(Types::named("null")).is_empty())
+        };
+        let parts = Subschema::parts(vec![self.documents.root()]);
+        let mut choices = parts.iter().flat_map(|part| [part.children("anyOf"), part.children("oneOf")]);
+        is_string(&parts)
+            || choices.any(|branches| {
+                !branches.is_empty()
+                    && branches.into_iter().all(|branch| is_string(&Subschema::parts(vec![branch])))
+            })
+    }
+
     pub(crate) fn decode(data: &[u8], out: &mut Vec<u8>) -> Result<(), DataError> {
-        json_text::write_compact(json_text::parse(data)?, out);
+        write_compact(parse_data(data)?, out);
         Ok(())
     }
 
     pub(crate) fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), DataError> {
-        let text = json_text::parse(json)?;
-        let value: Value = serde_json::from_str(text.get()).map_err(DataError::new)?;
+        let text = parse_data(json)?;
+        let value: Value = serde_json::from_str(text.0).map_err(DataError::new)?;
+        // Validation sees only the last of two values, and another reader may take the first.
+        check_keys(text)?;
         let validator =
             self.validator().map_err(|error| DataError::new(format!("the schema is invalid: {error}")))?;
-        validator.validate(&value).map_err(|error| data_error(&error))?;
-        json_text::write_compact(text, out);
+        let limit = MAX_REFERENCES + MAX_REFERENCES_PER_BYTE * json.len();
+        let is_valid = work_limit::run(limit, || validator.is_valid(&value)).ok_or_else(|| {
+            DataError::new(format!(
+                "the schema is too complex: validating this value follows more than {limit} references"
+            ))
+        })?;
+        if !is_valid {
+            // Finding the reason can take more work than finding the verdict.
+            let reason =
+                work_limit::run(limit, || validator.validate(&value).err().map(|error| data_error(&error)));
+            return Err(reason.flatten().unwrap_or_else(|| DataError::new("it does not match the schema")));
+        }
+        write_compact(text, out);
         Ok(())
     }
 
     pub(crate) fn incompatibilities_with_writer(&self, writer: &JsonSchema) -> Vec<Incompatibility> {
+        if self.documents.equals(&writer.documents) {
+            return Vec::new();
+        }
         compatibility::compare(self.documents.root(), writer.documents.root())
+    }
+}
+
+/// Checks the syntax and the depth of one JSON value.
+fn parse_data(json: &[u8]) -> Result<Json<'_>, DataError> {
+    let value = Json::parse(json)?;
+    if kr_text::nesting::depth(value.0, "[{", "]}") > MAX_DEPTH {
+        Err(DataError::too_deep())
+    } else {
+        Ok(value)
+    }
+}
+
+/// Returns an error if an object anywhere in a value has a key twice.
+fn check_keys(json: Json<'_>) -> Result<(), DataError> {
+    match json.kind() {
+        JsonKind::Array => json
+            .items()?
+            .enumerate()
+            .try_for_each(|(index, item)| check_keys(item).map_err(|error| error.in_item(index))),
+        JsonKind::Object => {
+            json.check_keys()?;
+            json.members()?
+                .flatten()
+                .try_for_each(|(key, value)| check_keys(value).map_err(|error| error.in_field(&key)))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -1,12 +1,15 @@
-//! A place in a JSON Schema, and its rules for types, properties and items in any draft.
+//! A place in a JSON Schema, and the keywords that its draft knows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use referencing::{Draft, Resolver};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Names of the types. `number` stands for the numbers that are not integers.
 const TYPE_NAMES: [&str; 7] = ["null", "boolean", "integer", "number", "string", "array", "object"];
+
+/// Keywords whose text is only for people.
+const NOTES: [&str; 3] = ["$comment", "description", "title"];
 
 /// Set of JSON types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,7 +19,7 @@ impl Types {
     pub(super) const ALL: Types = Types((1 << TYPE_NAMES.len()) - 1);
     const NONE: Types = Types(0);
 
-    fn named(name: &str) -> Types {
+    pub(super) fn named(name: &str) -> Types {
         let is_included = |known: &str| known == name || (known, name) == ("integer", "number");
         Types(
             TYPE_NAMES
@@ -33,7 +36,7 @@ impl Types {
             Value::Null => "null",
             Value::Bool(_) => "boolean",
             Value::Number(number) if number.as_f64().is_some_and(|number| number.fract() == 0.0) => "integer",
-            Value::Number(_) => "number",
+            Value::Number(_) => return Types::named("number").without(Types::named("integer")),
             Value::String(_) => "string",
             Value::Array(_) => "array",
             Value::Object(_) => "object",
@@ -104,8 +107,24 @@ impl<'a> Subschema<'a> {
         std::ptr::from_ref(self.value).addr()
     }
 
+    /// Returns the value of a keyword, unless validation ignores it in this draft.
     pub(super) fn get(&self, keyword: &str) -> Option<&'a Value> {
-        self.value.get(keyword)
+        let value = self.value.get(keyword)?;
+        let (first, last) = match keyword {
+            "const" | "contains" | "propertyNames" => (Draft::Draft6, Draft::Draft202012),
+            "contentEncoding" | "contentMediaType" => (Draft::Draft6, Draft::Draft7),
+            "if" | "then" | "else" => (Draft::Draft7, Draft::Draft202012),
+            "dependentRequired"
+            | "dependentSchemas"
+            | "maxContains"
+            | "minContains"
+            | "unevaluatedItems"
+            | "unevaluatedProperties" => (Draft::Draft201909, Draft::Draft202012),
+            "$recursiveRef" => (Draft::Draft201909, Draft::Draft201909),
+            "$dynamicRef" | "prefixItems" => (Draft::Draft202012, Draft::Draft202012),
+            _ => return Some(value),
+        };
+        (first..=last).contains(&self.draft).then_some(value)
     }
 
     pub(super) fn wrap(&self, value: &'a Value) -> Subschema<'a> {
@@ -175,15 +194,72 @@ impl<'a> Subschema<'a> {
         let Some(room) = room.checked_sub(1) else { return 1 };
         // The validator stops at a cycle.
         lengths.insert(self.address(), 0);
+        let length =
+            1 + self.for_same_value().iter().map(|next| next.chain_length(room, lengths)).max().unwrap_or(0);
+        lengths.insert(self.address(), length);
+        length
+    }
+
+    /// Returns the schemas directly below this one that can apply to the same value.
+    pub(super) fn for_same_value(&self) -> Vec<Subschema<'a>> {
         let lists = ["allOf", "anyOf", "oneOf"].into_iter().flat_map(|keyword| self.children(keyword));
         let singles = ["not", "if", "then", "else"].into_iter().filter_map(|keyword| self.child(keyword));
         let dependent =
             ["dependencies", "dependentSchemas"].into_iter().flat_map(|keyword| self.entries(keyword));
-        let next =
-            lists.chain(singles).chain(dependent.map(|(_, value)| self.wrap(value))).chain(self.target());
-        let length = 1 + next.map(|next| next.chain_length(room, lengths)).max().unwrap_or(0);
-        lengths.insert(self.address(), length);
-        length
+        lists
+            .chain(singles)
+            .chain(dependent.map(|(_, value)| self.wrap(value)))
+            .chain(self.target())
+            .collect()
+    }
+
+    /// Returns true if the schema has a reference whose target depends on the way to it.
+    pub(super) fn has_dynamic_reference(&self) -> bool {
+        self.get("$dynamicRef").or(self.get("$recursiveRef")).is_some()
+    }
+
+    /// Returns true if both schemas and all that they refer to are equal, except for [`NOTES`]. `values` counts the work.
+    pub(super) fn is_same_as(&self, other: &Subschema<'a>, values: &mut usize) -> bool {
+        let (mut open, mut seen) = (VecDeque::from([(self.clone(), other.clone(), false)]), BTreeSet::new());
+        while let Some((one, other, is_data)) = open.pop_back() {
+            *values += 1;
+            let pair =
+                |ours, theirs, starts_data| (one.wrap(ours), other.wrap(theirs), is_data || starts_data);
+            match (one.value, other.value) {
+                _ if one.draft != other.draft || one.has_dynamic_reference() => return false,
+                (Value::Object(ours), Value::Object(theirs)) => {
+                    let is_note = |(key, value): &(&String, &Value)| {
+                        !is_data && value.is_string() && NOTES.contains(&key.as_str())
+                    };
+                    let [kept, other_kept] =
+                        [ours, theirs].map(|map| map.iter().filter(|member| !is_note(member)));
+                    if kept.clone().count() != other_kept.count()
+                        || !kept.clone().all(|(key, _)| theirs.contains_key(key))
+                    {
+                        return false;
+                    }
+                    // References come last, because most differences are near.
+                    match (one.target(), other.target()) {
+                        (Some(ours), Some(theirs)) if seen.insert((ours.address(), theirs.address())) => {
+                            open.push_front((ours, theirs, false))
+                        }
+                        (Some(_), None) | (None, Some(_)) => return false,
+                        _ => {}
+                    }
+                    *values += ours.len();
+                    open.extend(
+                        kept.map(|(key, value)| pair(value, &theirs[key], key == "const" || key == "enum")),
+                    );
+                }
+                (Value::Array(ours), Value::Array(theirs)) if ours.len() == theirs.len() => {
+                    *values += ours.len();
+                    open.extend(ours.iter().zip(theirs).map(|(ours, theirs)| pair(ours, theirs, false)));
+                }
+                (ours, theirs) if ours != theirs => return false,
+                _ => {}
+            }
+        }
+        true
     }
 
     /// Returns all schemas that a value must match: these, and those of `$ref` and `allOf`.
@@ -206,9 +282,10 @@ impl<'a> Subschema<'a> {
         parts
     }
 
-    /// Returns the values of `enum` or `const`.
-    pub(super) fn values(&self) -> Option<&'a [Value]> {
-        self.get("const").map(std::slice::from_ref).or_else(|| Some(self.get("enum")?.as_array()?))
+    /// Returns the values of `const` and of `enum`.
+    pub(super) fn value_lists(&self) -> impl Iterator<Item = &'a [Value]> + use<'a> {
+        let listed = self.get("enum").and_then(Value::as_array).map(Vec::as_slice);
+        self.get("const").map(std::slice::from_ref).into_iter().chain(listed)
     }
 
     pub(super) fn types(&self) -> Types {
@@ -220,41 +297,32 @@ impl<'a> Subschema<'a> {
             }
             _ => Types::ALL,
         };
-        self.values().map_or(declared, |values| declared.common(Types::union(values.iter().map(Types::of))))
+        self.value_lists()
+            .fold(declared, |types, values| types.common(Types::union(values.iter().map(Types::of))))
     }
 
     pub(super) fn is_false(&self) -> bool {
         *self.value == false
     }
-
-    /// Returns the schemas for the property with this name.
-    pub(super) fn property(&self, name: &str) -> Vec<Subschema<'a>> {
-        let by_pattern = self.entries("patternProperties").filter(|(pattern, _)| matches(pattern, name));
-        let found: Vec<_> =
-            by_pattern.map(|(_, value)| self.wrap(value)).chain(self.entry("properties", name)).collect();
-        if found.is_empty() { self.child("additionalProperties").into_iter().collect() } else { found }
-    }
-
-    /// Returns the number of items at the start of an array that have a schema of their own.
-    pub(super) fn tuple_length(&self) -> usize {
-        self.get("prefixItems").or(self.get("items")).and_then(Value::as_array).map_or(0, Vec::len)
-    }
-
-    /// Returns the schema of the item at this index.
-    pub(super) fn item(&self, index: usize) -> Option<Subschema<'a>> {
-        let (first, rest) = match self.get("items") {
-            Some(Value::Array(_)) => ("items", "additionalItems"),
-            _ => ("prefixItems", "items"),
-        };
-        self.get(first)
-            .and_then(|tuple| tuple.get(index))
-            .map(|value| self.wrap(value))
-            .or_else(|| self.child(rest))
-    }
 }
 
-/// Matches a name with the same dialect of regular expressions that validation uses.
-fn matches(pattern: &str, name: &str) -> bool {
-    jsonschema::validator_for(&json!({ "pattern": pattern }))
-        .is_ok_and(|validator| validator.is_valid(&json!(name)))
+/// Returns true if a list has this value. As in validation, `1` and `1.0` are equal.
+pub(super) fn is_listed(list: &[Value], value: &Value) -> bool {
+    list.iter().any(|listed| are_equal(listed, value))
+}
+
+fn are_equal(one: &Value, other: &Value) -> bool {
+    match (one, other) {
+        (Value::Number(one), Value::Number(other)) if one.is_f64() != other.is_f64() => {
+            one.as_f64() == other.as_f64()
+        }
+        (Value::Array(one), Value::Array(other)) => {
+            one.len() == other.len() && one.iter().zip(other).all(|(one, other)| are_equal(one, other))
+        }
+        (Value::Object(one), Value::Object(other)) => {
+            one.len() == other.len()
+                && one.iter().all(|(key, one)| other.get(key).is_some_and(|other| are_equal(one, other)))
+        }
+        _ => one == other,
+    }
 }

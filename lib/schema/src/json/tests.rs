@@ -1,5 +1,7 @@
 //! Tests of JSON Schema: references, validation and compatibility.
 
+mod random;
+
 use serde_json::{Value, json};
 
 use crate::{Format, Import, JsonStyle, Message, Schema, SchemaError};
@@ -25,6 +27,25 @@ fn encode(schema: &Schema, json: &str) -> Result<String, String> {
 
 fn closed(properties: Value) -> Value {
     json!({"type": "object", "additionalProperties": false, "properties": properties})
+}
+
+fn recent(mut schema: Value) -> Value {
+    schema["$schema"] = json!("https://json-schema.org/draft/2020-12/schema");
+    schema
+}
+
+fn unevaluated(properties: Value) -> Value {
+    recent(json!({"allOf": [{"properties": properties}], "unevaluatedProperties": false}))
+}
+
+/// Returns a schema with a rule for the size of each of two kinds.
+fn rules(first: &Value, second: &Value) -> Value {
+    let rule = |kind, size| json!({"if": {"properties": {"kind": {"const": kind}}}, "then": {"properties": {"size": size}}});
+    json!({"allOf": [rule("a", first), rule("b", second)]})
+}
+
+fn constants(count: usize) -> Value {
+    (0..count).map(|number| json!({"const": number})).collect()
 }
 
 /// Pairs whose first schema accepts more than the second.
@@ -59,6 +80,16 @@ fn wide_and_narrow() -> Vec<(Value, Value)> {
         (json!({}), json!({"if": text, "then": {"maxLength": 3}})),
         (json!({}), json!({"contains": text})),
         (json!(true), json!(false)),
+        (json!({"maximum": i64::MAX}), json!({"maximum": i64::MAX - 1})),
+        (unevaluated(json!({"id": text, "age": integer})), unevaluated(json!({"id": text}))),
+        (
+            recent(json!({"allOf": [{"prefixItems": [text, text]}], "unevaluatedItems": false})),
+            recent(json!({"allOf": [{"prefixItems": [text]}], "unevaluatedItems": false})),
+        ),
+        // Draft 7 does not know this keyword.
+        (json!({"unevaluatedProperties": false}), recent(json!({"unevaluatedProperties": false}))),
+        (rules(&json!({"type": "number"}), &text), rules(&integer, &text)),
+        (json!({"oneOf": constants(1001)}), json!({"oneOf": constants(1000)})),
     ]
 }
 
@@ -78,6 +109,56 @@ fn condition_can_be_neither_added_nor_removed() {
     let (with, without) =
         (json!({"type": "string", "if": {"const": ""}, "then": false}), json!({"type": "string"}));
     assert_eq!((reasons(&with, &without).len(), reasons(&without, &with).len()), (1, 1));
+}
+
+#[test]
+fn breaking_changes_between_similar_schemas_are_refused() {
+    let (text, integer) = (json!({"type": "string"}), json!({"type": "integer"}));
+    let tree = |leaf: &Value| {
+        let node = json!({"properties": {"a": {"$ref": "#/definitions/list"}, "leaf": leaf}});
+        let first = json!({"anyOf": [{"$ref": "#/definitions/node"}, true]});
+        json!({"properties": {"x": first, "y": {"$ref": "#/definitions/list"}},
+            "definitions": {"node": node, "list": {"items": {"$ref": "#/definitions/node"}}}})
+    };
+    for (reader, writer) in [
+        (rules(&text, &integer), rules(&integer, &text)),
+        (json!({"oneOf": [integer, {"type": "number"}]}), integer.clone()),
+        (
+            json!({"oneOf": [{"required": ["a"]}, {"type": "object"}]}),
+            json!({"type": "object", "required": ["a"]}),
+        ),
+        (
+            json!({"patternProperties": {"a": text}}),
+            json!({"patternProperties": {"b": integer}, "additionalProperties": false}),
+        ),
+        (
+            recent(json!({"contains": {}, "maxContains": 1})),
+            recent(json!({"contains": text, "maxContains": 1})),
+        ),
+        (json!({"multipleOf": 3}), json!({"multipleOf": 1e20})),
+        (tree(&text), tree(&integer)),
+    ] {
+        assert_ne!(reasons(&reader, &writer), [""; 0], "{reader} reads {writer}");
+    }
+}
+
+#[test]
+fn open_object_can_be_added_to_one_of() {
+    let event = |name: &str| json!({"type": "object", "properties": {name: {"type": "string"}}});
+    let (old, new) = (json!({"oneOf": [event("a")]}), json!({"oneOf": [event("a"), event("b")]}));
+    assert_eq!(reasons(&new, &old), [""; 0]);
+}
+
+#[test]
+fn validation_ends_at_the_limit_of_its_work() {
+    for (keyword, minimum) in [("allOf", 0), ("anyOf", 2)] {
+        let link = |n: usize| json!({"$ref": format!("#/definitions/{}", n + 1)});
+        let mut links: serde_json::Map<_, _> =
+            (0..40).map(|n| (n.to_string(), json!({keyword: [link(n), link(n)]}))).collect();
+        links.insert("40".to_owned(), json!({"minimum": minimum}));
+        let schema = with_imports(&json!({"$ref": "#/definitions/0", "definitions": links}), &[]).unwrap();
+        assert!(encode(&schema, "1").unwrap_err().starts_with("the schema is too complex"), "{keyword}");
+    }
 }
 
 #[test]
@@ -110,13 +191,19 @@ fn recursive_and_exponential_schemas_are_compared() {
     assert!(reasons(&tree("integer"), &tree("number")).iter().any(|reason| reason.starts_with("leaf: ")));
     assert_eq!(reasons(&json!({"$ref": "#"}), &json!({"anyOf": [{"$ref": "#"}]})), [""; 0]);
 
-    let chain = |length: usize| {
+    let chain = |length: usize, most: usize| {
         let link = |n: usize| json!({"$ref": format!("#/definitions/{}", (n + 1) % length)});
-        let links = (0..length).map(|n| (n.to_string(), json!({"properties": {"a": link(n), "b": link(n)}})));
+        let links = (0..length).map(|n| {
+            (n.to_string(), json!({"properties": {"a": link(n), "b": link(n)}, "maxProperties": most}))
+        });
         json!({"$ref": "#/definitions/0", "definitions": links.collect::<serde_json::Map<_, _>>()})
     };
-    assert_eq!(reasons(&chain(80), &chain(80)), [""; 0]);
-    assert_eq!(reasons(&chain(1000), &chain(1000)), ["the schemas are too complex to compare"]);
+    assert_eq!(reasons(&chain(80, 3), &chain(80, 2)), [""; 0]);
+    assert_eq!(reasons(&chain(1000, 2), &chain(1000, 2)), [""; 0]);
+    assert_eq!(
+        reasons(&chain(1000, 3), &chain(1000, 2)),
+        ["cannot decide if the schemas are compatible, because they are too complex"]
+    );
 }
 
 #[test]
@@ -147,6 +234,15 @@ fn encoding_validates_and_keeps_numbers_exact() {
         r#"[{"price":0.10000000000000000001}]"#
     );
     assert_eq!(encode(&schema, r#"[{"price": 1}, {}]"#).unwrap_err(), "field [1].price: it is required");
+    assert_eq!(
+        encode(&schema, r#"[{"price": 1, "price": 2}]"#).unwrap_err(),
+        "field [0].price: it is set twice"
+    );
+    assert!(
+        encode(&schema, &["[".repeat(101), "]".repeat(101)].concat())
+            .unwrap_err()
+            .ends_with("100 levels deep")
+    );
     assert!(encode(&schema, "[").unwrap_err().starts_with("invalid JSON"));
     assert_eq!(encode(&with_imports(&json!({"$ref": "#"}), &[]).unwrap(), "1").unwrap(), "1");
 }

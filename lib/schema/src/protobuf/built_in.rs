@@ -92,6 +92,8 @@ pub(super) fn is_reserved(name: &str) -> bool {
 /// Returns the built-in file with this import path.
 pub(super) fn open(name: &str) -> Option<File> {
     let (package, imports, definitions): (&str, &[&str], &str) = match name {
+        // These declare only options for the code that `protoc` generates.
+        _ if is_reserved(name) && name.ends_with("_features.proto") => ("pb", &[], ""),
         _ if is_reserved(name) => return GoogleFileResolver::new().open_file(name).ok(),
         "confluent/meta.proto" => ("confluent", &["descriptor"], CONFLUENT_META),
         "confluent/type/decimal.proto" | "confluent/types/decimal.proto" => (

@@ -1,12 +1,13 @@
 //! Compatibility of Protobuf schemas, by the rules of Confluent's registry.
 //!
 //! Messages match by their names within the package, and fields by their numbers. Imported messages are compared
-//! where a field uses them.
+//! where a field uses them. Some changes that Confluent allows are refused too, because the reader would fail.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use prost_reflect::{FieldDescriptor, FileDescriptor, Kind, MessageDescriptor, OneofDescriptor};
 
+use super::editions::{self, Presence};
 use super::spelling::{label, type_name};
 use crate::compatibility::Incompatibility;
 
@@ -60,7 +61,7 @@ impl Comparison<'_> {
         for written in writer.fields() {
             match reader.get_field(written.number()) {
                 Some(read) => self.field(&read, &written),
-                None if written.is_required() => {
+                None if is_required(&written) => {
                     self.report(
                         written.full_name(),
                         "the writer requires this field, but the reader lacks it".to_owned(),
@@ -70,7 +71,7 @@ impl Comparison<'_> {
             }
         }
         for read in
-            reader.fields().filter(|read| read.is_required() && writer.get_field(read.number()).is_none())
+            reader.fields().filter(|read| is_required(read) && writer.get_field(read.number()).is_none())
         {
             self.report(
                 read.full_name(),
@@ -81,17 +82,13 @@ impl Comparison<'_> {
 
     fn field(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) {
         let number = read.number();
-        let is_number = !matches!(read.kind(), Kind::String | Kind::Bytes | Kind::Message(_));
         if !self.can_read(&read.kind(), &written.kind()) {
             let (ours, theirs) = (describe(&read.kind()), describe(&written.kind()));
             self.report(
                 read.full_name(),
                 format!("field {number} is {theirs} for the writer, but {ours} for the reader"),
             );
-        } else if let (Some(ours), Some(theirs)) = (label(read), label(written))
-            && is_number
-            && ours != theirs
-        {
+        } else if let Some((theirs, ours)) = conflicting_forms(read, written) {
             self.report(
                 read.full_name(),
                 format!("field {number} is {theirs} for the writer, but {ours} for the reader"),
@@ -122,9 +119,16 @@ impl Comparison<'_> {
 
     fn oneofs(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
         for oneof in reader.oneofs().filter(|oneof| !oneof.is_synthetic()) {
-            let name = oneof.name();
-            let written = writer.oneofs().find(|written| written.name() == name);
-            for field in written.iter().flat_map(OneofDescriptor::fields) {
+            // A oneof that has another name is still the same one if it has a member in common.
+            let is_same = |written: &OneofDescriptor| {
+                let is_member =
+                    |field: FieldDescriptor| oneof.fields().any(|read| read.number() == field.number());
+                written.name() == oneof.name() || written.fields().any(is_member)
+            };
+            let written: Vec<_> = writer.oneofs().filter(is_same).collect();
+            for (name, field) in
+                written.iter().flat_map(|oneof| oneof.fields().map(|field| (oneof.name(), field)))
+            {
                 if reader.get_field(field.number()).is_none() {
                     self.report(
                         field.full_name(),
@@ -146,6 +150,25 @@ impl Comparison<'_> {
                 );
             }
         }
+    }
+}
+
+fn is_required(field: &FieldDescriptor) -> bool {
+    editions::presence(field) == Presence::Required
+}
+
+/// Returns the properties of the writer's and the reader's field that make the reader fail, although the types fit.
+fn conflicting_forms(
+    read: &FieldDescriptor,
+    written: &FieldDescriptor,
+) -> Option<(&'static str, &'static str)> {
+    let is_number = !matches!(read.kind(), Kind::String | Kind::Bytes | Kind::Message(_));
+    let encoding = |field| if editions::is_delimited(field) { "a group" } else { "a message with a length" };
+    match (label(written), label(read)) {
+        (Some(theirs), Some(ours)) if is_number && theirs != ours => Some((theirs, ours)),
+        _ if is_required(read) && !is_required(written) => Some(("not required", "required")),
+        _ if editions::is_packed(written) && !read.is_list() => Some(("a packed list", "a single value")),
+        _ => Some((encoding(written), encoding(read))).filter(|(theirs, ours)| theirs != ours),
     }
 }
 

@@ -1,15 +1,21 @@
 //! Compiles a schema with its imports. Each is the text of a `.proto` file, or a `FileDescriptorProto` in base64.
+//!
+//! Options are interpreted if that is possible, so that a text and its descriptor are the same schema. If it is not, more
+//! and more of them [stay text](super::text_options).
 
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use kr_collections::OrderBy as _;
+use prost::Message as _;
 use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
 use protox::Compiler;
 use protox::file::{File, FileResolver};
 
-use super::built_in;
+use super::rewrite::{Rewritten, rewrite};
+use super::text_options::{self, TextOptions};
+use super::{built_in, editions};
 use crate::error::SchemaError;
 use crate::limits::MAX_DEPTH;
 use crate::reference::Import;
@@ -27,11 +33,44 @@ impl FileResolver for Files {
     }
 }
 
+/// Parsed file, with the parts that the parser has not seen if it is a text.
+struct Parsed(File, Rewritten);
+
+impl Parsed {
+    /// Returns the file for the linker.
+    fn finish(self) -> Result<File, SchemaError> {
+        let Parsed(file, Rewritten { options, edition, .. }) = self;
+        if options.is_empty() && edition.is_none() {
+            return Ok(file);
+        }
+        let mut descriptor = file.file_descriptor_proto().transcode_to_dynamic();
+        text_options::restore(&mut descriptor, &options);
+        let mut bytes = descriptor.encode_to_vec();
+        edition.map_or(Ok(()), |edition| editions::mark(&edition, &mut bytes))?;
+        File::decode_file_descriptor_proto(&bytes[..])
+            .map_err(|error| SchemaError::Invalid(error.to_string()))
+    }
+}
+
 /// Returns the compiled file of `text`.
 pub(super) fn compile(text: &str, imports: &[Import]) -> Result<FileDescriptor, SchemaError> {
-    let root = parse(ROOT, text)?;
-    let mut files = imported_files(&root, imports)?;
-    files.0.insert(ROOT.to_owned(), root.clone());
+    let attempt = |text_options| compile_with(text, imports, text_options);
+    [TextOptions::Custom, TextOptions::All].into_iter().fold(attempt(TextOptions::None), |result, next| {
+        match result {
+            Err(SchemaError::Invalid(_)) => attempt(next),
+            other => other,
+        }
+    })
+}
+
+fn compile_with(
+    text: &str,
+    imports: &[Import],
+    text_options: TextOptions,
+) -> Result<FileDescriptor, SchemaError> {
+    let Parsed(root, rewritten) = parse(ROOT, text, text_options)?;
+    let mut files = imported_files(&root, imports, text_options)?;
+    files.0.insert(ROOT.to_owned(), Parsed(root.clone(), rewritten.clone()).finish()?);
     let compiled = link(files.clone())?;
 
     // The first run had the positions for errors. They would point to the wrong lines after moving the entries.
@@ -40,7 +79,7 @@ pub(super) fn compile(text: &str, imports: &[Import]) -> Result<FileDescriptor, 
     if root.source().is_none() || moved.message_type == root.file_descriptor_proto().message_type {
         return Ok(compiled);
     }
-    files.0.insert(ROOT.to_owned(), moved.into());
+    files.0.insert(ROOT.to_owned(), Parsed(moved.into(), rewritten).finish()?);
     link(files)
 }
 
@@ -54,7 +93,7 @@ fn move_map_entries_last(message: &mut DescriptorProto) {
 }
 
 /// Parses the files that `root` imports, directly or not.
-fn imported_files(root: &File, imports: &[Import]) -> Result<Files, SchemaError> {
+fn imported_files(root: &File, imports: &[Import], text_options: TextOptions) -> Result<Files, SchemaError> {
     let mut files = Files::default();
     let mut wanted = root.file_descriptor_proto().dependency.clone();
     wanted.reverse();
@@ -64,7 +103,7 @@ fn imported_files(root: &File, imports: &[Import]) -> Result<Files, SchemaError>
         }
         let file = match (imports.iter().find(|import| import.name == name), built_in::open(&name)) {
             (Some(_), Some(file)) if built_in::is_reserved(&name) => file,
-            (Some(import), _) => parse(&name, &import.text)?,
+            (Some(import), _) => parse(&name, &import.text, text_options)?.finish()?,
             (None, Some(file)) => file,
             (None, None) => return Err(SchemaError::MissingImport(name)),
         };
@@ -74,34 +113,30 @@ fn imported_files(root: &File, imports: &[Import]) -> Result<Files, SchemaError>
     Ok(files)
 }
 
-fn parse(name: &str, text: &str) -> Result<File, SchemaError> {
+fn parse(name: &str, text: &str, text_options: TextOptions) -> Result<Parsed, SchemaError> {
     let text = text.trim_start_matches('\u{feff}');
     if text.trim().is_empty() {
         return Err(SchemaError::Invalid("the schema is empty".to_owned()));
     }
-    let file = match from_base64(name, text) {
-        Some(file) => file,
-        None => File::from_source(name, text).map_err(|error| {
-            if text.lines().any(|line| {
-                line.strip_prefix("edition").is_some_and(|rest| rest.trim_start().starts_with('='))
-            }) {
-                SchemaError::Invalid("Protobuf editions are not supported; use proto2 or proto3".to_owned())
-            } else {
-                invalid(&error)
-            }
-        })?,
+    let (file, rewritten) = match from_base64(name, text)? {
+        Some(file) => (file, Rewritten::default()),
+        None => {
+            let rewritten = rewrite(text, text_options);
+            (File::from_source(name, &rewritten.text).map_err(|error| invalid(&error))?, rewritten)
+        }
     };
     if has_deep_option(&file.file_descriptor_proto().transcode_to_dynamic()) {
         return Err(SchemaError::Invalid(format!("an option is nested more than {MAX_DEPTH} levels deep")));
     }
-    Ok(file)
+    Ok(Parsed(file, rewritten))
 }
 
-fn from_base64(name: &str, text: &str) -> Option<File> {
-    let mut bytes = BASE64_STANDARD.decode(text.trim()).ok()?;
+fn from_base64(name: &str, text: &str) -> Result<Option<File>, SchemaError> {
+    let Ok(mut bytes) = BASE64_STANDARD.decode(text.trim()) else { return Ok(None) };
+    editions::mark_descriptor(&mut bytes)?;
     // Importers know the file by the name of the reference. Of two values for field 1, the last one counts.
     prost::encoding::string::encode(1, &name.to_owned(), &mut bytes);
-    File::decode_file_descriptor_proto(bytes.as_slice()).ok()
+    Ok(File::decode_file_descriptor_proto(bytes.as_slice()).ok())
 }
 
 /// Looks for an option that would overflow the stack of the library, which limits only the nesting of messages.

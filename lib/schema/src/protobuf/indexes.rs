@@ -2,12 +2,15 @@
 //!
 //! The path has the position among the top-level messages, then among the nested ones. It is written as its length
 //! and its positions, all as zigzag varints. The path `[0]` is shortened to the length 0.
+//!
+//! Apicurio's serializer writes the name of the message instead of the path, or after it.
 
-use prost::encoding::{decode_varint, encode_varint};
 use prost_reflect::{DynamicMessage, FileDescriptor, MessageDescriptor};
 
+use super::wire::{self, WireType};
 use crate::error::DataError;
 use crate::limits::MAX_DEPTH;
+use crate::varint;
 
 /// Lowest first byte of a field. A lower byte can only be the length of a path.
 const LOWEST_TAG: u8 = 8;
@@ -19,6 +22,54 @@ pub(super) fn read<'a>(
     bytes: &'a [u8],
     data: Option<&[u8]>,
 ) -> Result<(MessageDescriptor, &'a [u8]), DataError> {
+    let name = read_name(bytes);
+    if let Some((message, rest)) = name.and_then(|(name, rest)| Some((find(file, name)?, rest))) {
+        return Ok((message, rest));
+    }
+    match (read_indexes(file, bytes, data), name) {
+        (Ok((message, rest)), _) if rest.len() < bytes.len() => {
+            let rest = skip_name(rest, &message);
+            Ok((message, rest))
+        }
+        (_, Some((name, _))) => Err(DataError::new(format!(
+            "the data starts with the name {name:?} as Apicurio writes it, but the schema has no such message"
+        ))),
+        (other, None) => other,
+    }
+}
+
+/// Reads Apicurio's prefix, which is the length of a message whose only field is a name. Returns the bytes after it too.
+fn read_name(mut bytes: &[u8]) -> Option<(&str, &[u8])> {
+    // Few records have it, so the common case must not create an error.
+    bytes.get(1..3).filter(|start| start.contains(&b'\n') && bytes[0] > 2)?;
+    let mut inner = wire::read_value(&mut bytes, 0, WireType::Sized).ok()?.bytes.strip_prefix(b"\n")?;
+    let name = str::from_utf8(wire::read_value(&mut inner, 1, WireType::Sized).ok()?.bytes).ok()?;
+    let is_name = name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '.'));
+    (is_name && inner.is_empty()).then_some((name, bytes))
+}
+
+fn skip_name<'a>(bytes: &'a [u8], message: &MessageDescriptor) -> &'a [u8] {
+    let name = read_name(bytes).filter(|(name, _)| [message.name(), message.full_name()].contains(name));
+    name.map_or(bytes, |(_, rest)| rest)
+}
+
+/// Returns the message with a full name, or the outermost one of the file with this short name.
+fn find(file: &FileDescriptor, name: &str) -> Option<MessageDescriptor> {
+    let has_name = |message: &MessageDescriptor| message.name() == name;
+    let nested =
+        || file.parent_pool().all_messages().find(|found| has_name(found) && found.parent_file() == *file);
+    file.messages().find(has_name).or_else(|| file.parent_pool().get_message_by_name(name)).or_else(nested)
+}
+
+fn read_indexes<'a>(
+    file: &FileDescriptor,
+    bytes: &'a [u8],
+    data: Option<&[u8]>,
+) -> Result<(MessageDescriptor, &'a [u8]), DataError> {
+    if let ([0, rest @ ..], Some(first)) = (bytes, file.messages().next()) {
+        return Ok((first, rest));
+    }
     let mut rest = bytes;
     if let Some(path) = read_path(&mut rest) {
         // Confluent's JavaScript serializer registers the entries of maps, but unlike Python's does not count them.
@@ -41,12 +92,14 @@ pub(super) fn read<'a>(
         .ok_or_else(|| DataError::new("the message indexes name no message of the schema"))
 }
 
-/// Returns the bytes after the indexes, without knowing the file. Paths of four or more positions look like a field.
-pub(super) fn skip(bytes: &[u8]) -> &[u8] {
-    match bytes.split_first() {
-        Some((&length, mut rest)) if length < LOWEST_TAG => {
-            let is_complete = (0..length / 2).all(|_| decode_varint(&mut rest).is_ok());
-            if is_complete { rest } else { bytes }
+/// Returns the bytes after the indexes or the name, which may count in another file than that of `message`. Paths of four
+/// or more positions look like a field.
+pub(super) fn skip<'a>(bytes: &'a [u8], message: &MessageDescriptor) -> &'a [u8] {
+    match (read_name(bytes), bytes.split_first()) {
+        (Some((_, rest)), _) => rest,
+        (None, Some((&length, mut rest))) if length < LOWEST_TAG => {
+            let is_complete = (0..length / 2).all(|_| wire::read_varint(&mut rest).is_ok());
+            if is_complete { skip_name(rest, message) } else { bytes }
         }
         _ => bytes,
     }
@@ -54,7 +107,7 @@ pub(super) fn skip(bytes: &[u8]) -> &[u8] {
 
 fn read_path(bytes: &mut &[u8]) -> Option<Vec<usize>> {
     let mut next = || {
-        let zigzag = decode_varint(bytes).ok().filter(|value| value.is_multiple_of(2))?;
+        let zigzag = wire::read_varint(bytes).ok().filter(|value| value.is_multiple_of(2))?;
         usize::try_from(zigzag / 2).ok()
     };
     match next()? {
@@ -91,14 +144,13 @@ pub(super) fn write(
         )));
     }
     // A descriptor's path alternates between the number of a list and the position in that list.
-    let positions: Vec<u64> =
-        message.path().iter().skip(1).step_by(2).map(|index| index.unsigned_abs().into()).collect();
-    if positions == [0] {
+    let positions = message.path().iter().skip(1).step_by(2).map(|index| u64::from(index.unsigned_abs()));
+    if positions.clone().eq([0]) {
         out.push(0);
         return Ok(());
     }
     for number in std::iter::once(positions.len() as u64).chain(positions) {
-        encode_varint(number * 2, out);
+        varint::write(number * 2, out);
     }
     Ok(())
 }

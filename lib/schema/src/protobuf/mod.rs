@@ -1,27 +1,40 @@
 //! Protobuf schemas: a compiled `.proto` file with its imports.
 //!
-//! `protox` compiles the text, and `prost-reflect` reads and writes the binary format. The modules here add what a
-//! registry needs besides: built-in imports, message indexes, a printer, readable JSON and compatibility.
+//! ```text
+//! text ─► rewrite ─► compile ─► descriptors ─► print, compatibility, indexes
+//!                                    └─► layout ─► decode, encode
+//! ```
+//! `protox` compiles the text into the descriptors of `prost-reflect`. Data is read and written here, because the JSON of
+//! that library loses unknown fields, fails for a whole message if one value is odd, and needs a tree of values.
 
 mod built_in;
 mod compatibility;
 mod compile;
-mod from_json;
+mod decode;
+mod editions;
+mod encode;
 mod indexes;
+mod layout;
 mod print;
+mod rewrite;
 mod spelling;
 #[cfg(test)]
 mod tests;
-mod to_json;
+mod text_options;
+mod tokens;
+mod wire;
+
+use std::sync::OnceLock;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use prost::Message as _;
 use prost_reflect::prost_types::FileDescriptorProto;
 use prost_reflect::{DescriptorPool, DynamicMessage, FileDescriptor, MessageDescriptor, ReflectMessage as _};
 
+use self::layout::{Layouts, MessageLayout};
 use crate::compatibility::Incompatibility;
 use crate::error::{DataError, SchemaError};
-use crate::format::JsonStyle;
+use crate::format::{JsonStyle, Origin};
 use crate::frame::Frame;
 use crate::limits::MAX_IMPORT_BYTES;
 use crate::reference::Import;
@@ -33,11 +46,24 @@ const LISTED_MESSAGES: usize = 20;
 #[derive(Debug)]
 pub(crate) struct ProtobufSchema {
     file: FileDescriptor,
+    /// File whose messages the indexes count. A file without messages can stand for its public import.
+    indexed_file: FileDescriptor,
+    /// Built on first use, because a registry needs none.
+    layouts: OnceLock<Layouts>,
 }
 
 impl ProtobufSchema {
+    fn new(file: FileDescriptor) -> ProtobufSchema {
+        let stand_in = (file.messages().len() == 0).then(|| file.public_dependencies().next());
+        ProtobufSchema {
+            indexed_file: stand_in.flatten().unwrap_or_else(|| file.clone()),
+            file,
+            layouts: OnceLock::new(),
+        }
+    }
+
     pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, SchemaError> {
-        compile::compile(text, imports).map(|file| ProtobufSchema { file })
+        compile::compile(text, imports).map(ProtobufSchema::new)
     }
 
     pub(crate) fn from_descriptor_set(bytes: &[u8]) -> Result<ProtobufSchema, SchemaError> {
@@ -50,9 +76,19 @@ impl ProtobufSchema {
         // A set that was written without `--include_imports` often lacks only Google's files, which this pool has.
         let mut pool = DescriptorPool::global();
         let built_in = pool.files().len();
-        pool.decode_file_descriptor_set(bytes).map_err(|error| invalid(&error))?;
+        let (mut rest, mut marked) = (bytes, Vec::new());
+        while !rest.is_empty() {
+            let (number, wire_type) = wire::read_tag(&mut rest).map_err(|error| invalid(&error))?;
+            let mut file = wire::read_value(&mut rest, number, wire_type)
+                .map_err(|error| invalid(&error))?
+                .bytes
+                .to_vec();
+            editions::mark_descriptor(&mut file)?;
+            wire::write_sized(number, &file, &mut marked);
+        }
+        pool.decode_file_descriptor_set(&marked[..]).map_err(|error| invalid(&error))?;
         let file = pool.files().skip(built_in).last().ok_or_else(|| invalid(&"it contains no file"))?;
-        Ok(ProtobufSchema { file })
+        Ok(ProtobufSchema::new(file))
     }
 
     pub(crate) fn text(&self) -> String {
@@ -67,10 +103,12 @@ impl ProtobufSchema {
         // Unlike the generated type, a dynamic message keeps custom options.
         let bytes = self.file.encode_to_vec();
         let file = DynamicMessage::decode(FileDescriptorProto::default().descriptor(), bytes.as_slice());
-        BASE64_STANDARD.encode(file.map_or(bytes, |mut file| {
+        let mut bytes = file.map_or(bytes, |mut file| {
             file.clear_field_by_name("source_code_info");
             file.encode_to_vec()
-        }))
+        });
+        editions::reveal(&self.file, &mut bytes);
+        BASE64_STANDARD.encode(bytes)
     }
 
     pub(crate) fn direct_imports(&self) -> Vec<String> {
@@ -78,23 +116,27 @@ impl ProtobufSchema {
         names.filter(|name| built_in::open(name).is_none()).cloned().collect()
     }
 
-    /// Returns the file whose messages the indexes count. A file without messages can stand for its public import.
-    fn indexed_file(&self) -> FileDescriptor {
-        let stand_in = (self.file.messages().len() == 0).then(|| self.file.public_dependencies().next());
-        stand_in.flatten().unwrap_or_else(|| self.file.clone())
+    fn layouts(&self, message: Option<&MessageDescriptor>) -> Result<(&Layouts, &MessageLayout), DataError> {
+        let layouts = self.layouts.get_or_init(|| Layouts::new(self.file.parent_pool()));
+        let layout = match message {
+            Some(message) => layouts.named(message.full_name()),
+            None => layouts.named(self.or_first(None)?.full_name()),
+        };
+        Ok((layouts, layout.ok_or_else(|| DataError::new("the message belongs to another schema"))?))
     }
 
     pub(crate) fn or_first(
         &self,
         message: Option<&MessageDescriptor>,
     ) -> Result<MessageDescriptor, DataError> {
-        let message = message.cloned().or_else(|| self.indexed_file().messages().next());
+        let message = message.cloned().or_else(|| self.indexed_file.messages().next());
         message.ok_or_else(|| DataError::new("the schema has no message"))
     }
 
     pub(crate) fn message(&self, name: &str) -> Result<MessageDescriptor, SchemaError> {
         let pool = self.file.parent_pool();
-        if let Some(message) = pool.get_message_by_name(name) {
+        let in_package = || pool.get_message_by_name(&[self.file.package_name(), name].join("."));
+        if let Some(message) = pool.get_message_by_name(name).or_else(in_package) {
             return Ok(message);
         }
         let all: Vec<_> = pool
@@ -126,8 +168,8 @@ impl ProtobufSchema {
     ) -> Result<(MessageDescriptor, &'a [u8]), DataError> {
         let bytes = frame.header_rest.unwrap_or(frame.data);
         let (message, rest) = match chosen {
-            Some(message) => (message.clone(), indexes::skip(bytes)),
-            None => indexes::read(&self.indexed_file(), bytes, frame.header_rest.map(|_| frame.data))?,
+            Some(message) => (message.clone(), indexes::skip(bytes, message)),
+            None => indexes::read(&self.indexed_file, bytes, frame.header_rest.map(|_| frame.data))?,
         };
         Ok((message, if frame.header_rest.is_some() { frame.data } else { rest }))
     }
@@ -137,7 +179,7 @@ impl ProtobufSchema {
         message: Option<&MessageDescriptor>,
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
-        indexes::write(&self.indexed_file(), &self.or_first(message)?, out)
+        indexes::write(&self.indexed_file, &self.or_first(message)?, out)
     }
 
     pub(crate) fn decode(
@@ -147,19 +189,22 @@ impl ProtobufSchema {
         style: JsonStyle,
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
-        to_json::write(&self.or_first(message)?, data, style, out)
+        let (layouts, message) = self.layouts(message)?;
+        decode::decode(layouts, message, data, style, out)
     }
 
     pub(crate) fn encode(
         &self,
         json: &[u8],
         message: Option<&MessageDescriptor>,
+        origin: Origin,
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
-        from_json::read(&self.or_first(message)?, json)?.encode(out).map_err(DataError::new)
+        let (layouts, message) = self.layouts(message)?;
+        encode::encode(layouts, message, json, origin, out)
     }
 
     pub(crate) fn incompatibilities_with_writer(&self, writer: &ProtobufSchema) -> Vec<Incompatibility> {
-        compatibility::compare(&self.indexed_file(), &writer.indexed_file())
+        compatibility::compare(&self.indexed_file, &writer.indexed_file)
     }
 }

@@ -10,6 +10,7 @@ use prost_reflect::{
     MessageDescriptor, OneofDescriptor, ServiceDescriptor, Syntax,
 };
 
+use super::editions;
 use super::spelling::{self, Names, quote};
 
 /// Highest number of a field.
@@ -24,10 +25,18 @@ pub(super) enum Order {
 
 /// Returns the text of a file.
 pub(super) fn print(file: &FileDescriptor, order: Order) -> String {
-    let printer = Printer { names: Names::new(file.parent_pool()), order, syntax: file.syntax() };
+    let edition = editions::of(file);
+    let printer = Printer {
+        names: Names::new(file.parent_pool()),
+        order,
+        syntax: Some(file.syntax()).filter(|_| edition.is_none()),
+    };
     let package = file.package_name();
     let syntax = if file.syntax() == Syntax::Proto3 { "proto3" } else { "proto2" };
-    let mut head = vec![format!("syntax = \"{syntax}\";\n")];
+    let mut head = vec![match edition {
+        Some(edition) => format!("edition = \"{edition}\";\n"),
+        None => format!("syntax = \"{syntax}\";\n"),
+    }];
     if !package.is_empty() {
         head.push(format!("package {package};\n"));
     }
@@ -49,7 +58,8 @@ pub(super) fn print(file: &FileDescriptor, order: Order) -> String {
 struct Printer {
     names: Names,
     order: Order,
-    syntax: Syntax,
+    /// `None` for an edition.
+    syntax: Option<Syntax>,
 }
 
 impl Printer {
@@ -125,7 +135,10 @@ impl Printer {
         let ranges =
             self.arranged(ranges, |range| *range).into_iter().map(|range| range_line("reserved", range, max));
         let names = self.arranged(names, |name| *name).into_iter();
-        ranges.chain(names.map(|name| format!("reserved {};\n", quote(name.as_bytes())))).collect()
+        let is_plain =
+            |name: &str| self.syntax.is_none() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        let spelled = |name: &str| if is_plain(name) { name.to_owned() } else { quote(name.as_bytes()) };
+        ranges.chain(names.map(|name| format!("reserved {};\n", spelled(name)))).collect()
     }
 
     fn oneof(&self, oneof: &OneofDescriptor) -> String {
@@ -197,7 +210,7 @@ impl Printer {
             let (kind, proto) = (field.kind(), field.field_descriptor_proto());
             let label = match field.cardinality() {
                 Cardinality::Repeated => "repeated ",
-                _ if self.syntax == Syntax::Proto2 || proto.proto3_optional() => "optional ",
+                _ if self.syntax == Some(Syntax::Proto2) || proto.proto3_optional() => "optional ",
                 _ => "",
             };
             let mut options = spelling::options(&field.options());

@@ -7,6 +7,8 @@ use kr_collections::OrderBy as _;
 use prost_reflect::text_format::FormatOptions;
 use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, Value};
 
+use super::{editions, text_options};
+
 /// All full names of a pool that can hide a type of an outer scope.
 pub(super) struct Names(BTreeSet<String>);
 
@@ -85,7 +87,7 @@ pub(super) fn label(field: &FieldDescriptor) -> Option<&'static str> {
         Some("repeated")
     } else if field.is_required() {
         Some("required")
-    } else if field.is_map() {
+    } else if field.is_map() || editions::of(&field.parent_file()).is_some() {
         None
     } else {
         let is_proto2 = field.parent_file().syntax() == prost_reflect::Syntax::Proto2;
@@ -122,6 +124,7 @@ pub(super) fn options(options: &DynamicMessage) -> Vec<String> {
         let values = value.as_list().unwrap_or(std::slice::from_ref(value));
         assignments.extend(values.iter().map(|value| format!("{name} = {}", literal(&kind, value))));
     }
+    assignments.extend(text_options::of(options));
     assignments
 }
 

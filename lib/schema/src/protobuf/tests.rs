@@ -1,5 +1,8 @@
 //! Tests of Protobuf: texts, message indexes, JSON in both directions, and compatibility.
 
+mod lenient;
+mod values;
+
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use prost::Message as _;
 
@@ -115,9 +118,13 @@ fn errors_have_a_position_or_the_missing_import() {
         error("message A {\n  optional B b = 1; }").to_string(),
         "line 2, column 12: name 'B' is not defined"
     );
-    assert!(error("edition = \"2023\";").to_string().contains("editions"));
+    assert!(error("edition = \"1999\";").to_string().contains("edition \"1999\" is not supported"));
+    assert_eq!(
+        error("option (x) = [\n1]; message A { optional B b = 1; }").to_string(),
+        "line 2, column 26: name 'B' is not defined"
+    );
     let deep = format!("option (a) = {}{};", "{ a ".repeat(50_000), "}".repeat(50_000));
-    assert!(error(&deep).to_string().contains("levels deep"));
+    assert!(parse(&deep).text().contains("option (a) = { a { a {"));
     let cycle = [Import { name: "a.proto".into(), text: "import \"a.proto\";".into() }];
     assert!(
         Schema::parse(Format::Protobuf, &cycle[0].text, &cycle).unwrap_err().to_string().contains("cycle")
@@ -185,6 +192,33 @@ fn frames_are_read_with_any_form_of_indexes() {
 }
 
 #[test]
+fn frame_of_apicurio_names_the_message() {
+    let schema = proto3(
+        "package p; message A { int32 a = 1; message Order { int32 o = 1; } } message Bb { int32 b = 1; }",
+    );
+    let read = |prefix: &[u8], chosen: &Message| {
+        let (data, mut out) = ([&[0, 0, 0, 0, 1], prefix, &[8, 5]].concat(), Vec::new());
+        let result =
+            schema.decode_frame(&Frame::read(&data, None).unwrap(), chosen, JsonStyle::Readable, &mut out);
+        result.map_or_else(|error| error.to_string(), |_| String::from_utf8(out).unwrap())
+    };
+    for (prefix, wanted) in [
+        (&b"\x03\n\x01A"[..], r#"{"a":5}"#),
+        (b"\x04\n\x02Bb", r#"{"b":5}"#),
+        (b"\x06\n\x04p.Bb", r#"{"b":5}"#),
+        (b"\x07\n\x05Order", r#"{"o":5}"#),
+        (b"\x02\x02\x04\n\x02Bb", r#"{"b":5}"#),
+        (
+            b"\x08\n\x06Refund",
+            "the data starts with the name \"Refund\" as Apicurio writes it, but the schema has no such message",
+        ),
+    ] {
+        assert_eq!(read(prefix, &Message::default()), wanted);
+    }
+    assert_eq!(read(b"\x08\n\x06Refund", &schema.message("Bb").unwrap()), r#"{"b":5}"#);
+}
+
+#[test]
 fn json_survives_encoding_in_both_styles() {
     let schema = parse(SHOP);
     let readable = concat!(
@@ -199,7 +233,7 @@ fn json_survives_encoding_in_both_styles() {
     assert!(standard.contains(r#""orderId":"-9007199254740993","remark":"""#), "{standard}");
     assert!(standard.contains(r#""total":{"value":"+x4=","precision":4,"scale":2}"#), "{standard}");
     let again = decode(&schema, "Order", &encode(&schema, "Order", &standard).unwrap(), JsonStyle::Readable);
-    assert_eq!(again.unwrap(), readable.replace(r#","@unknown":"EAE=""#, ""));
+    assert_eq!(again.unwrap(), readable);
 }
 
 #[test]
@@ -241,7 +275,7 @@ fn compatibility_follows_the_encoding() {
     // Old fields, new fields, and the verdicts: new reads old, old reads new.
     for (old, new, verdicts) in [
         ("int32 a = 1;", "bool renamed = 1; string b = 2;", (true, true)),
-        ("int32 a = 1;", "enum E { X = 0; } repeated E a = 1;", (true, true)),
+        ("int32 a = 1;", "enum E { X = 0; } repeated E a = 1;", (true, false)),
         ("optional int32 a = 1;", "repeated int32 a = 1;", (false, false)),
         ("optional string a = 1;", "repeated bytes a = 1;", (true, true)),
         ("int64 a = 1;", "sint64 a = 1;", (false, false)),
@@ -252,6 +286,7 @@ fn compatibility_follows_the_encoding() {
         ("int32 a = 1; int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", (false, true)),
         ("int32 a = 1;", "oneof o { int32 a = 1; int32 b = 2; }", (true, true)),
         ("oneof o { int32 a = 1; }", "oneof o { int32 a = 1; int32 b = 2; }", (true, false)),
+        ("oneof o { int32 a = 1; }", "oneof renamed { int32 a = 1; int32 b = 2; }", (true, false)),
     ] {
         let [old, new] = [old, new].map(|fields| proto3(&format!("message M {{ {fields} }}")));
         assert_eq!((reads(&new, &old), reads(&old, &new)), verdicts, "{}{}", old.text(), new.text());
@@ -260,6 +295,11 @@ fn compatibility_follows_the_encoding() {
     assert!(reads(&in_package("v1"), &in_package("v2")));
     let (without, with) = (parse("message M {}"), parse("message M { required int32 a = 1; }"));
     assert!(!reads(&without, &with) && !reads(&with, &without));
+    let [optional, required, group] =
+        ["optional G g = 1; message G {}", "required G g = 1; message G {}", "optional group G = 1 {}"]
+            .map(|field| parse(&format!("message M {{ {field} }}")));
+    assert!(reads(&optional, &required) && !reads(&required, &optional));
+    assert!(!reads(&optional, &group) && !reads(&group, &optional) && reads(&group, &group));
 }
 
 #[test]

@@ -1,0 +1,179 @@
+//! Reads the messages that have a form of their own in JSON: Google's well-known types, and Confluent's decimal.
+//!
+//! Each of them may also be written as its fields, as decoding does for values that this form cannot express.
+
+use super::{Encoder, base64};
+use crate::decimal::{self, Decimal};
+use crate::error::DataError;
+use crate::format::Origin;
+use crate::json_input::{Json, JsonKind};
+use crate::protobuf::layout::{
+    DURATION_SECONDS, Form, JSON_TYPES, MessageLayout, TIMESTAMP_SECONDS, TYPE, UNKNOWN,
+};
+use crate::protobuf::wire;
+use crate::time::{self, Temporal};
+
+const NANOS_PER_SECOND: i128 = 1_000_000_000;
+
+/// Returns the type of an object that has the fields of one of the [`JSON_TYPES`].
+fn json_type(json: Json<'_>) -> Option<&str> {
+    let (key, name) = (json.kind() == JsonKind::Object).then(|| json.members().ok()?.next()?.ok())??;
+    Some(name.unquoted()).filter(|name| key == TYPE && JSON_TYPES.contains(name))
+}
+
+fn timestamp(json: Json<'_>) -> Result<(i64, i64), DataError> {
+    let nanos = time::parse(Temporal::Timestamp(9), json)?;
+    let seconds = nanos.div_euclid(NANOS_PER_SECOND) as i64;
+    if !TIMESTAMP_SECONDS.contains(&seconds) {
+        return Err(json.mismatch("a timestamp in the years 1 to 9999"));
+    }
+    Ok((seconds, (nanos - i128::from(seconds) * NANOS_PER_SECOND) as i64))
+}
+
+fn duration(json: Json<'_>) -> Result<(i64, i64), DataError> {
+    let wanted = "a duration such as \"1.5s\"";
+    let nanos = json
+        .string(wanted)?
+        .strip_suffix('s')
+        .and_then(|seconds| decimal::parse_integer(&[seconds, "e9"].concat()));
+    let parts = nanos.and_then(|nanos| {
+        Some((i64::try_from(nanos / NANOS_PER_SECOND).ok()?, (nanos % NANOS_PER_SECOND) as i64))
+    });
+    parts.filter(|(seconds, _)| DURATION_SECONDS.contains(seconds)).ok_or_else(|| json.mismatch(wanted))
+}
+
+impl<'j> Encoder<'_, 'j> {
+    /// Writes the fields of a message that is in its own form. Returns false and writes nothing if it is not.
+    pub(super) fn own_form(&mut self, message: &MessageLayout, json: Json<'j>) -> Result<bool, DataError> {
+        let is_object = json.kind() == JsonKind::Object;
+        match message.form {
+            Form::Value | Form::Struct | Form::ListValue if json_type(json) == Some(&message.name) => {
+                return Ok(false);
+            }
+            Form::Value => self.json_value(message, json)?,
+            Form::Struct | Form::ListValue => self.field(&message.fields[0], json)?,
+            Form::Any
+                if !is_object
+                    || json.member(TYPE).is_none()
+                        && json
+                            .member(&message.fields[0].names[0])
+                            .or(json.member(&message.fields[0].names[1]))
+                            .is_some() =>
+            {
+                return Ok(false);
+            }
+            Form::Any => self.nested(|this| this.any(json))?,
+            Form::Decimal if is_object => return self.decimal_object(json),
+            Form::Fields => return Ok(false),
+            _ if is_object => return Ok(false),
+            Form::Decimal => self.decimal(json, None)?,
+            Form::Wrapper => self.value(&message.fields[0], json, false)?,
+            Form::FieldMask => self.field_mask(json)?,
+            Form::Timestamp | Form::Duration => {
+                let (seconds, nanos) =
+                    if message.form == Form::Timestamp { timestamp(json) } else { duration(json) }?;
+                wire::write_nonzero(1, seconds, self.out);
+                wire::write_nonzero(2, nanos, self.out);
+            }
+        }
+        Ok(true)
+    }
+
+    fn json_value(&mut self, message: &MessageLayout, json: Json<'j>) -> Result<(), DataError> {
+        // The positions of the fields of `google.protobuf.Value`.
+        let position = match json.kind() {
+            JsonKind::Null => 0,
+            JsonKind::Number => 1,
+            JsonKind::String => 2,
+            JsonKind::Boolean => 3,
+            JsonKind::Object if json_type(json) != Some("google.protobuf.ListValue") => 4,
+            JsonKind::Object | JsonKind::Array => 5,
+        };
+        self.value(&message.fields[position], json, true)
+    }
+
+    fn field_mask(&mut self, json: Json<'_>) -> Result<(), DataError> {
+        let wanted = "paths in camel case, such as \"user.displayName,photo\"";
+        let paths = json.string(wanted)?;
+        for path in paths.split(',').filter(|_| !paths.is_empty()) {
+            if path.is_empty() || !path.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'.') {
+                return Err(json.mismatch(wanted));
+            }
+            let letters = path.bytes().flat_map(|byte| {
+                [byte.is_ascii_uppercase().then_some(b'_'), Some(byte.to_ascii_lowercase())]
+            });
+            wire::write_sized(1, &letters.flatten().collect::<Vec<_>>(), self.out);
+        }
+        Ok(())
+    }
+
+    /// Writes the fields of a decimal. Its precision is by default the number of its digits.
+    pub(super) fn decimal(&mut self, json: Json<'_>, precision: Option<Json<'_>>) -> Result<(), DataError> {
+        let Decimal { unscaled, scale } = Decimal::parse(json.unquoted())?;
+        let digits = decimal::precision(json.0.as_bytes()) as u32;
+        let precision = match precision {
+            Some(stated) => {
+                stated.0.parse().map_err(|_| stated.mismatch("a number of digits as the precision"))?
+            }
+            None => digits,
+        };
+        // Java's deserializer rounds the number to its precision, unless that is 0.
+        if (1..digits).contains(&precision) && self.origin == Origin::New {
+            return Err(DataError::new(format!("{json} has more digits than its precision of {precision}")));
+        }
+        wire::write_sized(1, &unscaled, self.out);
+        wire::write_nonzero(2, precision.into(), self.out);
+        wire::write_nonzero(3, scale.into(), self.out);
+        Ok(())
+    }
+
+    /// Writes `{"value": 12.34, "precision": 10}`. Returns false for other objects.
+    fn decimal_object(&mut self, json: Json<'_>) -> Result<bool, DataError> {
+        match (json.member("value"), json.member("precision")) {
+            (Some(value), Some(precision))
+                if value.kind() == JsonKind::Number && json.members()?.count() == 2 =>
+            {
+                self.decimal(value, Some(precision)).map(|()| true)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    fn any(&mut self, json: Json<'j>) -> Result<(), DataError> {
+        json.check_keys()?;
+        let count = json.members()?.count();
+        let url = match json.member(TYPE) {
+            Some(url) => url.string("a type URL").map_err(|error| error.in_field(TYPE))?,
+            None if count == 0 => return Ok(()),
+            None => return Err(DataError::new("it is required").in_field(TYPE)),
+        };
+        if !url.is_empty() {
+            wire::write_sized(1, url.as_bytes(), self.out);
+        }
+        let start = self.out.len();
+        self.sized(2, |this| match (this.layouts.of_url(&url), json.member(UNKNOWN)) {
+            (_, Some(data)) if count == 2 => {
+                base64(data).map(|data| this.out.extend(data)).map_err(|error| error.in_field(UNKNOWN))
+            }
+            (Some(inner), _) if matches!(inner.form, Form::Fields | Form::Decimal) => {
+                this.fields(inner, json, true)
+            }
+            (_, None) if count == 1 => Ok(()),
+            (Some(inner), _) => match json.member("value").filter(|_| count == 2) {
+                Some(value) => this.message(inner, value).map_err(|error| error.in_field("value")),
+                None => Err(DataError::new(format!(
+                    "an Any with a {} has only the keys {TYPE} and value",
+                    inner.name
+                ))),
+            },
+            (None, _) => {
+                Err(DataError::new(format!("the schema and its imports lack {url:?}")).in_field(TYPE))
+            }
+        })?;
+        // Empty bytes are left out: there is only the tag and the length.
+        if self.out.len() == start + 2 {
+            self.out.truncate(start);
+        }
+        Ok(())
+    }
+}

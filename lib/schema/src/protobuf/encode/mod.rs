@@ -1,0 +1,361 @@
+//! Writes JSON in either style as Protobuf data, without building a tree of values. An error has the path of its field.
+//!
+//! Only floats are rounded, and no part of the input is left out. Fields are written in the order of their numbers, as
+//! Google's libraries do.
+
+mod forms;
+
+use std::borrow::Cow;
+
+use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine as _};
+use kr_collections::OrderBy as _;
+
+use super::editions::Presence;
+use super::layout::{
+    BASE64, EnumLayout, FieldLayout, Form, Integer, Layouts, MessageLayout, PRECISION, Shape, Sign, TYPE,
+    UNKNOWN, ValueType,
+};
+use super::wire::{self, WireType};
+use crate::error::DataError;
+use crate::format::Origin;
+use crate::json_input::{Json, JsonKind};
+use crate::limits::MAX_DEPTH;
+use crate::{decimal, varint};
+
+/// Members for which the stack has room from the start.
+const USUAL_MEMBERS: usize = 24;
+
+/// Appends the data of one JSON value.
+pub(super) fn encode(
+    layouts: &Layouts,
+    message: &MessageLayout,
+    json: &[u8],
+    origin: Origin,
+    out: &mut Vec<u8>,
+) -> Result<(), DataError> {
+    let stack = Vec::with_capacity(USUAL_MEMBERS);
+    Encoder { layouts, stack, out, origin, depth: 0 }.message(message, Json::parse(json)?)
+}
+
+/// Member of the object of a message.
+#[derive(Clone, Copy)]
+struct Member<'j> {
+    /// Position of the field in its message.
+    position: usize,
+    value: Json<'j>,
+}
+
+/// Members of an object that are no fields.
+#[derive(Default)]
+struct Annotations<'j> {
+    unknown: Option<Json<'j>>,
+    /// Precisions of decimals.
+    precisions: Vec<Member<'j>>,
+}
+
+struct Encoder<'a, 'j> {
+    layouts: &'a Layouts,
+    stack: Vec<Member<'j>>,
+    out: &'a mut Vec<u8>,
+    origin: Origin,
+    /// Number of open objects and arrays.
+    depth: usize,
+}
+
+/// Decodes base64 with either alphabet, and with or without padding.
+fn base64(json: Json<'_>) -> Result<Vec<u8>, DataError> {
+    let wanted = "bytes in base64";
+    let mut text = json.string(wanted)?;
+    if text.contains(['-', '_']) {
+        text = Cow::Owned(text.replace('-', "+").replace('_', "/"));
+    }
+    BASE64_STANDARD_NO_PAD.decode(text.trim_end_matches('=')).map_err(|_| json.mismatch(wanted))
+}
+
+fn integer_bits(integer: Integer, text: &str) -> Option<u64> {
+    let number = decimal::parse_integer(text)?;
+    let signed = || {
+        if integer.is_wide { i64::try_from(number).ok() } else { i32::try_from(number).ok().map(i64::from) }
+    };
+    match integer.sign {
+        Sign::Unsigned => {
+            u64::try_from(number).ok().filter(|bits| integer.is_wide || *bits <= u32::MAX.into())
+        }
+        Sign::TwosComplement => signed().map(|number| number as u64),
+        Sign::Zigzag => signed().map(varint::zigzag),
+    }
+}
+
+fn enum_bits(enumeration: &EnumLayout, json: Json<'_>) -> Result<u64, DataError> {
+    let number = match json.kind() {
+        JsonKind::String => enumeration.numbers.get(&*json.string("")?).copied(),
+        JsonKind::Null => enumeration.is_null.then_some(0),
+        _ => decimal::parse_integer(json.0).and_then(|number| number.try_into().ok()),
+    };
+    let names = || enumeration.names.values().cloned().collect::<Vec<_>>();
+    number.map(|number| i64::from(number) as u64).ok_or_else(|| DataError::expected_one_of(&names(), json.0))
+}
+
+impl<'j> Encoder<'_, 'j> {
+    /// Runs `write` for the content of an object or array.
+    fn nested(&mut self, write: impl FnOnce(&mut Self) -> Result<(), DataError>) -> Result<(), DataError> {
+        self.depth += 1;
+        let written = if self.depth > MAX_DEPTH { Err(DataError::too_deep()) } else { write(self) };
+        self.depth -= 1;
+        written
+    }
+
+    /// Writes a field whose bytes come from `write`.
+    fn sized(
+        &mut self,
+        number: u32,
+        write: impl FnOnce(&mut Self) -> Result<(), DataError>,
+    ) -> Result<(), DataError> {
+        wire::write_tag(number, WireType::Sized, self.out);
+        let position = varint::reserve(self.out);
+        write(self)?;
+        varint::fill(position, (self.out.len() - position - 1) as u64, self.out);
+        Ok(())
+    }
+
+    fn message(&mut self, message: &MessageLayout, json: Json<'j>) -> Result<(), DataError> {
+        if message.form != Form::Fields && self.own_form(message, json)? {
+            return Ok(());
+        }
+        if json.kind() != JsonKind::Object {
+            return Err(DataError::expected(&format!("an object for {}", message.name), json.0));
+        }
+        let has_type = matches!(message.form, Form::Value | Form::Struct | Form::ListValue);
+        self.nested(|this| this.fields(message, json, has_type))
+    }
+
+    /// Lists the members of an object on the stack, in the order of their fields. `has_type` allows the key [`TYPE`].
+    fn list_members(
+        &mut self,
+        message: &MessageLayout,
+        json: Json<'j>,
+        has_type: bool,
+    ) -> Result<Annotations<'j>, DataError> {
+        let (start, mut next, mut annotations) = (self.stack.len(), 0, Annotations::default());
+        for member in json.members()? {
+            let (key, value) = member?;
+            // Most input has the order of the schema.
+            let is_next = message.fields.get(next).is_some_and(|field| field.names[0] == key);
+            if let Some(position) = if is_next { Some(next) } else { message.positions.get(&*key).copied() } {
+                self.stack.push(Member { position, value });
+                next = position + 1;
+            } else if !(has_type && key == TYPE) {
+                self.annotate(message, &key, value, &mut annotations)?;
+            }
+        }
+        if has_type || !annotations.precisions.is_empty() {
+            json.check_keys()?;
+        }
+        let members = &mut self.stack[start..];
+        if !members.is_sorted_by(|one, other| one.position < other.position) {
+            members.order_by_key(|member| member.position);
+            if let Some(pair) = members.windows(2).find(|pair| pair[0].position == pair[1].position) {
+                return Err(DataError::set_twice(&message.fields[pair[0].position].names[0]));
+            }
+        }
+        Ok(annotations)
+    }
+
+    fn annotate(
+        &self,
+        message: &MessageLayout,
+        key: &str,
+        value: Json<'j>,
+        annotations: &mut Annotations<'j>,
+    ) -> Result<(), DataError> {
+        if key == UNKNOWN {
+            return annotations.unknown.replace(value).map_or(Ok(()), |_| Err(DataError::set_twice(key)));
+        }
+        let is_decimal = |field: &FieldLayout| {
+            matches!(field.shape, Shape::Single(_)) && self.layouts.form_of(field) == Some(Form::Decimal)
+        };
+        match key.strip_suffix(PRECISION).and_then(|name| message.positions.get(name)) {
+            Some(&position) if is_decimal(&message.fields[position]) => {
+                annotations.precisions.push(Member { position, value });
+                Ok(())
+            }
+            _ => {
+                let names: Vec<_> = message.fields.iter().map(|field| field.names[0].clone()).collect();
+                Err(DataError::unknown_field(&message.name, key, &names).in_field(key))
+            }
+        }
+    }
+
+    fn fields(&mut self, message: &MessageLayout, json: Json<'j>, has_type: bool) -> Result<(), DataError> {
+        let start = self.stack.len();
+        let annotations = self.list_members(message, json, has_type)?;
+        let (mut index, end) = (start, self.stack.len());
+        let mut chosen: Vec<Option<&str>> = vec![None; message.oneofs.len()];
+        for (position, field) in message.fields.iter().enumerate() {
+            let given = self.stack[index..end]
+                .first()
+                .filter(|member| member.position == position)
+                .map(|member| member.value);
+            index += usize::from(given.is_some());
+            let value = given.filter(|value| value.kind() != JsonKind::Null || self.holds_null(field));
+            let precision = annotations.precisions.iter().find(|precision| precision.position == position);
+            // Decoding writes null for a required field that the data lacks.
+            let may_lack = || {
+                field.shape != Shape::Single(Presence::Required)
+                    || given.is_some() && self.origin == Origin::Decoded
+            };
+            let other = value
+                .and(field.oneof)
+                .and_then(|oneof| Some((oneof, chosen[oneof].replace(&field.names[0])?)));
+            match (value, precision, other) {
+                (None, None, _) if may_lack() => Ok(()),
+                (None, ..) => Err(DataError::new("it is required")),
+                (.., Some((oneof, other))) => Err(DataError::new(format!(
+                    "only one field of {} can be set, and {other} is set",
+                    message.oneofs[oneof]
+                ))),
+                (Some(value), Some(precision), _) => {
+                    self.sized(field.number, |this| this.decimal(value, Some(precision.value)))
+                }
+                (Some(value), None, _) => self.field(field, value),
+            }
+            .map_err(|error| error.in_field(&field.names[0]))?;
+        }
+        self.stack.truncate(start);
+        annotations
+            .unknown
+            .map_or(Ok(()), |json| self.unknown(message, json).map_err(|error| error.in_field(UNKNOWN)))
+    }
+
+    /// Returns true if `null` is a value of the field, and does not mean that it is missing.
+    fn holds_null(&self, field: &FieldLayout) -> bool {
+        matches!(field.shape, Shape::Single(_))
+            && match field.value_type {
+                ValueType::Enum(position) => self.layouts.enums[position].is_null,
+                ValueType::Message(position) | ValueType::Group(position) => {
+                    self.layouts.messages[position].form == Form::Value
+                }
+                _ => false,
+            }
+    }
+
+    fn unknown(&mut self, message: &MessageLayout, json: Json<'_>) -> Result<(), DataError> {
+        let bytes = base64(json)?;
+        let mut rest = &bytes[..];
+        while !rest.is_empty() {
+            let (number, wire_type) = wire::read_tag(&mut rest)?;
+            wire::read_value(&mut rest, number, wire_type)?;
+            message.position(number, wire_type)?;
+        }
+        self.out.extend(bytes);
+        Ok(())
+    }
+
+    fn field(&mut self, field: &FieldLayout, json: Json<'j>) -> Result<(), DataError> {
+        match field.shape {
+            Shape::Single(presence) => self.value(field, json, presence != Presence::Implicit),
+            Shape::Map(entry) => {
+                self.nested(|this| this.map(field.number, &this.layouts.messages[entry], json))
+            }
+            Shape::List { is_packed: true } if json.items()?.next().is_some() => {
+                self.sized(field.number, |this| {
+                    json.items()?.enumerate().try_for_each(|(index, item)| {
+                        let bits = this.bits(field, item).map_err(|error| error.in_item(index))?;
+                        wire::write_bits(bits, field.value_type.wire_type(), this.out);
+                        Ok(())
+                    })
+                })
+            }
+            Shape::List { .. } => self.nested(|this| {
+                let write =
+                    |(index, item)| this.value(field, item, true).map_err(|error| error.in_item(index));
+                json.items()?.enumerate().try_for_each(write)
+            }),
+        }
+    }
+
+    fn map(&mut self, number: u32, entry: &MessageLayout, json: Json<'j>) -> Result<(), DataError> {
+        let (key_field, value_field, mut keys) = (&entry.fields[0], &entry.fields[1], Vec::new());
+        for member in json.members()? {
+            let (key, value) = member?;
+            let bits = match key_field.value_type {
+                ValueType::Integer(integer) => integer_bits(integer, &key),
+                ValueType::Bool => key.parse::<bool>().ok().map(u64::from),
+                _ => Some(0),
+            };
+            self.sized(number, |this| {
+                let bits = bits.ok_or_else(|| {
+                    DataError::new(format!("the key is not a valid {}", key_field.type_name))
+                })?;
+                match key_field.value_type.wire_type() {
+                    WireType::Sized => wire::write_sized(1, key.as_bytes(), this.out),
+                    wire_type => {
+                        wire::write_tag(1, wire_type, this.out);
+                        wire::write_bits(bits, wire_type, this.out);
+                    }
+                }
+                this.value(value_field, value, true)
+            })
+            .map_err(|error| error.in_field(&key))?;
+            keys.push((bits, key));
+        }
+        keys.sort_unstable();
+        let is_text = key_field.value_type == ValueType::String;
+        let twice =
+            keys.windows(2).find(|pair| if is_text { pair[0] == pair[1] } else { pair[0].0 == pair[1].0 });
+        twice.map_or(Ok(()), |pair| Err(DataError::set_twice(&pair[1].1)))
+    }
+
+    /// Writes one value with its tag. Zero and the empty string are left out, unless `keeps_zero` is set.
+    fn value(&mut self, field: &FieldLayout, json: Json<'j>, keeps_zero: bool) -> Result<(), DataError> {
+        let (layouts, number) = (self.layouts, field.number);
+        let mut write_sized = |bytes: &[u8]| {
+            if keeps_zero || !bytes.is_empty() {
+                wire::write_sized(number, bytes, self.out);
+            }
+        };
+        match field.value_type {
+            ValueType::String => match json.member(BASE64) {
+                Some(bytes) if json.members()?.count() == 1 => write_sized(&base64(bytes)?),
+                _ => write_sized(json.string("a string")?.as_bytes()),
+            },
+            ValueType::Bytes => write_sized(&base64(json)?),
+            ValueType::Message(position) => {
+                self.sized(number, |this| this.message(&layouts.messages[position], json))?
+            }
+            ValueType::Group(position) => {
+                wire::write_tag(number, WireType::Group, self.out);
+                self.message(&layouts.messages[position], json)?;
+                wire::write_tag(number, WireType::GroupEnd, self.out);
+            }
+            other => {
+                // The bits of -0.0 are not zero, so it is kept.
+                let bits = self.bits(field, json)?;
+                if keeps_zero || bits != 0 {
+                    wire::write_tag(number, other.wire_type(), self.out);
+                    wire::write_bits(bits, other.wire_type(), self.out);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a number, a boolean or the value of an enum as it is written. Numbers may be in quotes.
+    fn bits(&self, field: &FieldLayout, json: Json<'_>) -> Result<u64, DataError> {
+        let text = json.unquoted();
+        // A number that is too large must not become infinite.
+        let is_named = || !text.contains(|c: char| c.is_ascii_digit());
+        let bits = match field.value_type {
+            ValueType::Enum(position) => return enum_bits(&self.layouts.enums[position], json),
+            ValueType::Bool => return Ok((json.expect(JsonKind::Boolean, "true or false")? == "true").into()),
+            ValueType::Integer(integer) => integer_bits(integer, text),
+            ValueType::Float => text
+                .parse()
+                .ok()
+                .filter(|number: &f32| number.is_finite() || is_named())
+                .map(|number| number.to_bits().into()),
+            _ => text.parse().ok().filter(|number: &f64| number.is_finite() || is_named()).map(f64::to_bits),
+        };
+        bits.ok_or_else(|| DataError::expected(&format!("a number of type {}", field.type_name), json.0))
+    }
+}

@@ -1,0 +1,131 @@
+//! Rewrites the text of a `.proto` file for the compiler, which knows no [editions](super::editions), and refuses the
+//! options that [stay text](super::text_options). Lines keep their numbers.
+
+use std::ops::Range;
+
+use super::text_options::{self, PLACEHOLDER, TextOptions};
+use super::tokens::{self, Token};
+
+/// Words that start a statement in a message that is not a field without a label.
+const KEYWORDS: [&str; 10] = [
+    "enum",
+    "extend",
+    "extensions",
+    "message",
+    "oneof",
+    "option",
+    "optional",
+    "repeated",
+    "required",
+    "reserved",
+];
+
+/// Text for the compiler, and the parts that were taken out.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Rewritten {
+    pub text: String,
+    /// Options for which the text has placeholders.
+    pub options: Vec<String>,
+    /// Edition, if the text was turned into proto2.
+    pub edition: Option<String>,
+}
+
+pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
+    let tokens = tokens::split(source);
+    let mut rewriter = Rewriter { source, copied: 0, text_options, result: Rewritten::default() };
+    // The first words of the open blocks and of the current statement.
+    let (mut blocks, mut keyword) = (Vec::new(), None);
+    let mut rest = &tokens[..];
+    while let Some((token, after)) = rest.split_first() {
+        let is_first = keyword.is_none();
+        if is_first && rewriter.start_statement(rest, blocks.last().copied()) {
+            rest = after;
+            continue;
+        }
+        let first_word = *keyword.get_or_insert(token.text);
+        rest = after;
+        match token.text {
+            "option" if is_first => rest = rewriter.option(after),
+            "[" => {
+                rest = rewriter.option(after);
+                while let [Token { text: ",", .. }, after @ ..] = rest {
+                    rest = rewriter.option(after);
+                }
+            }
+            "{" => blocks.push(first_word),
+            "}" => _ = blocks.pop(),
+            _ => {}
+        }
+        keyword = keyword.filter(|_| !matches!(token.text, ";" | "{" | "}"));
+    }
+    rewriter.replace(source.len()..source.len(), "");
+    rewriter.result
+}
+
+struct Rewriter<'a> {
+    source: &'a str,
+    /// Length of the start of the source that is in the result.
+    copied: usize,
+    text_options: TextOptions,
+    result: Rewritten,
+}
+
+impl Rewriter<'_> {
+    /// Replaces a part of the source. Blanks keep the text after it in its line, and in its column if there is room.
+    fn replace(&mut self, part: Range<usize>, text: &str) {
+        let old = &self.source[part.clone()];
+        self.result.text.extend([&self.source[self.copied..part.start], text]);
+        let (lines, last_line) = (old.matches('\n').count(), old.rsplit('\n').next().unwrap_or_default());
+        let blanks = if lines == 0 { old.len().saturating_sub(text.len()) } else { last_line.len() };
+        self.result.text.extend(["\n".repeat(lines), " ".repeat(blanks)]);
+        self.copied = part.end;
+    }
+
+    /// Hides the option at the start if it stays text, and returns the tokens after it.
+    fn option<'t, 's>(&mut self, tokens: &'t [Token<'s>]) -> &'t [Token<'s>] {
+        let (option, rest) = tokens.split_at(text_options::length(tokens).unwrap_or(0));
+        if let [first, .., last] = option
+            && self.text_options.includes(option)
+        {
+            self.replace(first.start..last.end(), &format!(" {PLACEHOLDER}={}", self.result.options.len()));
+            self.result.options.push(text_options::spell(option));
+        }
+        rest
+    }
+
+    /// Turns a statement of an edition into proto2. Returns true if the statement starts only with the next token.
+    fn start_statement(&mut self, tokens: &[Token<'_>], block: Option<&str>) -> bool {
+        let (first, word) = (tokens[0], |index: usize| tokens.get(index).map_or("", |token| token.text));
+        if first.start < self.copied {
+            return false;
+        }
+        match [word(0), word(1), word(3)] {
+            ["edition", "=", ";"] if block.is_none() && tokens[2].is_string() => {
+                self.result.edition = Some(word(2).trim_matches(['"', '\'']).to_owned());
+                self.replace(first.start..tokens[2].end(), "syntax=\"proto2\"");
+            }
+            _ if self.result.edition.is_none() => {}
+            ["export" | "local", "message" | "enum", "{"] => {
+                self.replace(first.start..first.end(), "");
+                return true;
+            }
+            ["import", "option", _] => self.replace(tokens[1].start..tokens[1].end(), ""),
+            ["reserved", ..] if !word(1).starts_with(|c: char| c.is_ascii_digit() || c == '-') => {
+                let names = tokens[1..].iter().take_while(|token| token.is_word() || token.text == ",");
+                for name in names.filter(|token| token.is_word()) {
+                    self.replace(name.start..name.end(), &format!("\"{}\"", name.text));
+                }
+            }
+            ["map", "<", _] => {}
+            [word, ..]
+                if matches!(block, Some("message" | "extend"))
+                    && (first.is_word() || word == ".")
+                    && !KEYWORDS.contains(&word) =>
+            {
+                self.replace(first.start..first.start, "optional ");
+            }
+            _ => {}
+        }
+        false
+    }
+}

@@ -1,0 +1,62 @@
+//! Splits the text of a `.proto` file into tokens. It never fails: the compiler reports what is invalid.
+
+/// Word, number, string or single other character.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Token<'a> {
+    pub text: &'a str,
+    /// Position of its first byte in the file.
+    pub start: usize,
+}
+
+impl Token<'_> {
+    pub(super) fn end(self) -> usize {
+        self.start + self.text.len()
+    }
+
+    /// Returns true for a word or a number.
+    pub(super) fn is_word(self) -> bool {
+        self.text.starts_with(is_letter)
+    }
+
+    pub(super) fn is_string(self) -> bool {
+        self.text.starts_with(['"', '\''])
+    }
+}
+
+fn is_letter(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_'
+}
+
+/// Returns the tokens of a text, without blanks and comments.
+pub(super) fn split(text: &str) -> Vec<Token<'_>> {
+    let (mut tokens, mut rest) = (Vec::new(), text.trim_start());
+    while let Some(first) = rest.chars().next() {
+        let is_comment = rest.starts_with("//") || rest.starts_with("/*");
+        let length = match first {
+            _ if rest.starts_with("//") => rest.find('\n'),
+            _ if is_comment => rest[2..].find("*/").map(|end| end + 4),
+            '"' | '\'' => string_length(rest),
+            '0'..='9' => rest.find(|c| !is_letter(c) && c != '.'),
+            _ if is_letter(first) => rest.find(|c| !is_letter(c)),
+            _ => Some(first.len_utf8()),
+        };
+        let (token, after) = rest.split_at(length.unwrap_or(rest.len()));
+        if !is_comment {
+            tokens.push(Token { text: token, start: text.len() - rest.len() });
+        }
+        rest = after.trim_start();
+    }
+    tokens
+}
+
+/// Returns `None` for a string that does not end in its line.
+fn string_length(text: &str) -> Option<usize> {
+    let (bytes, mut position) = (text.as_bytes(), 1);
+    loop {
+        match *bytes.get(position).filter(|byte| **byte != b'\n')? {
+            b'\\' if bytes.get(position + 1) != Some(&b'\n') => position += 2,
+            quote if quote == bytes[0] => return Some(position + 1),
+            _ => position += 1,
+        }
+    }
+}
