@@ -168,6 +168,32 @@ fn json_lines_of_a_topic_with_several_schemas_are_copied_unchanged() {
 }
 
 #[test]
+fn number_that_the_schema_refuses_is_text_only_if_the_schema_has_nothing_else() {
+    let (shop, _registry) = shop(&[
+        ("percent", Format::Json, r#"{"maximum":100}"#),
+        ("either", Format::Avro, r#"["long","string"]"#),
+        ("optional", Format::Avro, r#"["null","string"]"#),
+        ("text", Format::Json, r#"{"type":"string"}"#),
+    ]);
+    for (input, subject) in [("250", "percent"), ("1.5", "either"), ("true", "either"), ("7", "text")] {
+        let ran = shop.run(stdin(input), &format!("produce u -p 0 --value-schema {subject}"));
+        assert!(ran.code == 1 && ran.stderr.contains("invalid value"), "{input}: {}", ran.page());
+    }
+    shop.write("7:1.5", "produce u -p 0 -K : --key-schema text --value-schema optional");
+    shop.write("true:007", "produce u -p 0 -K : --key-schema optional --value-schema either");
+    assert_eq!(shop.read("consume u --decode -f %k=%v;").stdout, r#""7"="1.5";"true"="007";"#);
+}
+
+#[test]
+fn copy_keeps_a_value_that_would_be_refused_as_new_input() {
+    let (shop, _registry) = shop(&[("u-value", Format::Avro, r#"{"type":"string","logicalType":"uuid"}"#)]);
+    shop.store(&[(b"", b"\0\0\0\0\x01\x02x")]);
+    shop.write(&shop.read("consume u --decode -J").stdout, "produce copy -J");
+    assert_eq!(shop.read("consume copy -f %v{hex}").stdout, "00000000010278");
+    assert_eq!(shop.run(stdin("\"x\""), "produce u --encode").code, 1);
+}
+
+#[test]
 fn encode_replaces_only_the_ids_that_the_subject_of_the_topic_lacks() {
     let newer = ORDER.replace("]}", r#",{"name":"n","type":"int","default":3}]}"#);
     let (shop, _registry) = shop(&[

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use kr_client::{Header, NewRecord};
 use kr_registry::files::LocalSchema;
 use kr_registry::{Registry, Version};
-use kr_schema::{DataError, JsonStyle, Message, SchemaError, SchemaId};
+use kr_schema::{DataError, Format, JsonStyle, Message, Schema, SchemaError, SchemaId};
 
 use super::decoded::{Fields, RecordField};
 use super::name::NamedSchema;
@@ -191,16 +191,12 @@ impl RecordEncoder {
                 }
                 _ => {}
             }
-            match named.schema.encode(json, &message, style, &mut encoded) {
-                Ok(()) => {}
-                Err(_) if json.is_empty() => return Err(EncodeError::Empty(field)),
-                Err(error) => {
-                    let quoted = quoted(json).ok_or_else(|| invalid(error.clone()))?;
-                    named
-                        .schema
-                        .encode(&quoted, &message, style, &mut encoded)
-                        .map_err(|_| invalid(error))?;
+            match mark {
+                Some(FieldMark::Decoded { id, .. }) if *id == named.id => {
+                    named.schema.encode_again(json, &message, style, &mut encoded).map_err(invalid)?
                 }
+                Some(_) => named.schema.encode(json, &message, style, &mut encoded).map_err(invalid)?,
+                None => encode_text(&named.schema, field, json, (&message, style), &mut encoded)?,
             }
             *json = Bytes::from(encoded);
         }
@@ -298,9 +294,31 @@ fn message(named: &NamedSchema, field: RecordField, name: Option<&str>) -> Resul
         .map_err(|error| EncodeError::Message(field, error))
 }
 
-/// Returns text as a JSON string, so that a key with the schema `"string"` needs no quotes.
-fn quoted(text: &[u8]) -> Option<Vec<u8>> {
-    let text = std::str::from_utf8(text).ok()?;
-    let is_json = text.trim_start().starts_with(['{', '[', '"']) || text.trim() == "null";
-    if is_json { None } else { serde_json::to_vec(text).ok() }
+/// Encodes JSON, or text without quotes as a string.
+///
+/// A number or boolean that the schema refuses is an error. It is text only if the schema has nothing but strings, so that
+/// a key such as `123` needs no quotes. Values of a JSON Schema are exempt, because they are documents to validate.
+fn encode_text(
+    schema: &Schema,
+    field: RecordField,
+    text: &[u8],
+    (message, style): (&Message, JsonStyle),
+    out: &mut Vec<u8>,
+) -> Result<(), EncodeError> {
+    if text.is_empty() {
+        return Err(EncodeError::Empty(field));
+    }
+    let Err(error) = schema.encode(text, message, style, out) else { return Ok(()) };
+    let is_plain = |text: &&str| !text.trim_start().starts_with(['{', '[', '"']) && text.trim() != "null";
+    let Some(plain) = std::str::from_utf8(text).ok().filter(is_plain) else {
+        return Err(EncodeError::Data(field, error));
+    };
+    let is_string =
+        schema.has_only_strings() && (field == RecordField::Key || schema.format() != Format::Json);
+    if !is_string && serde_json::from_str::<serde::de::IgnoredAny>(plain).is_ok() {
+        return Err(EncodeError::Data(field, error));
+    }
+    let quoted = serde_json::Value::from(plain).to_string();
+    let encoded = schema.encode(quoted.as_bytes(), message, style, out);
+    encoded.map_err(|as_string| EncodeError::Data(field, if is_string { as_string } else { error }))
 }
