@@ -1,9 +1,12 @@
 //! Time and memory to print Avro records as JSON, compared with confluent-kafka and fastavro (`decoding.py`).
+//! Also the CPU time to encode and decode the same records as Avro and as Protobuf.
 //!
 //! The records have two versions of a schema with a nested array, a union, an enum, a decimal and a timestamp.
 
 use std::io::{BufRead, BufReader, BufWriter, Write};
+use std::path::Path;
 use std::process::Stdio;
+use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::admin::NewTopic;
@@ -30,11 +33,28 @@ const FIELDS: &str = r#"
 /// Fields that each version adds.
 const ADDED: [&str; 2] = ["", r#", {"name": "gift", "type": "boolean", "default": false}"#];
 
+/// The same records as Protobuf, without the end of the message.
+const PROTO: &str = r#"syntax = "proto3";
+    import "confluent/type/decimal.proto";
+    import "google/protobuf/timestamp.proto";
+    message Order {
+        enum Status { NEW = 0; PAID = 1; }
+        message Item { string sku = 1; double weight = 2; }
+        int64 id = 1; string customer = 2; Status status = 3; confluent.type.Decimal total = 4;
+        google.protobuf.Timestamp created = 5; optional string note = 6; repeated Item items = 7;"#;
+
+/// Ends of the message in each version.
+const PROTO_ENDS: [&str; 2] = ["}", "bool gift = 8; }"];
+
 /// Factor by which `kr` must be faster.
 const SPEEDUP: f64 = 5.0;
 
 /// Factor by which the memory may grow for ten times as many records.
 const MEMORY_GROWTH: f64 = 1.2;
+
+fn record_count(options: &Options) -> usize {
+    options.scaled(1_000_000, 100_000)
+}
 
 /// Measures both programs on a cluster. Each gets a column.
 pub async fn measure(
@@ -44,8 +64,12 @@ pub async fn measure(
     table: &mut Table,
 ) -> Result<(), String> {
     let System::Kr { name, program, .. } = running.system() else { return Ok(()) };
-    let topic = NewTopic { name: "orders".to_owned(), partitions: Some(3), ..NewTopic::default() };
-    for (_, result) in client.create_topics(&[topic], false).await.map_err(|error| error.to_string())? {
+    let topic = |name: &str| NewTopic { name: name.to_owned(), partitions: Some(3), ..NewTopic::default() };
+    for (_, result) in client
+        .create_topics(&["orders", "protobuf"].map(topic), false)
+        .await
+        .map_err(|error| error.to_string())?
+    {
         result.map_err(|error| error.to_string())?;
     }
     let registry = MemoryRegistry::start();
@@ -57,16 +81,45 @@ pub async fn measure(
             &format!("{args} -b {servers} --schema-registry-url {url}"),
         )
     };
-    let count = options.scaled(1_000_000, 100_000);
-    for added in ADDED {
-        let schema = format!(r#"{{"type": "record", "name": "Order", "fields": [{FIELDS}{added}]}}"#);
-        registry.register("orders-value", Format::Avro, &schema, &[]);
-        write_orders(&kr("produce orders --encode"), count / ADDED.len())?;
-    }
+    let count = record_count(options);
+    let input = options.dir.join(format!("kr-bench-orders-{}.jsonl", std::process::id()));
+    write_orders(&input, count / ADDED.len()).map_err(|error| format!("{}: {error}", input.display()))?;
+    let encode = |topic: &str, format: Format, versions: [String; 2]| -> Result<Duration, String> {
+        let mut program = kr(&format!("produce {topic} --encode"));
+        program.line.push(input.display().to_string());
+        for schema in versions {
+            registry.register(&format!("{topic}-value"), format, &schema, &[]);
+            run_in_turns(std::slice::from_mut(&mut program), 1)?;
+        }
+        Ok(program.cpu_times.iter().sum())
+    };
+    let record = |added| format!(r#"{{"type": "record", "name": "Order", "fields": [{FIELDS}{added}]}}"#);
+    let avro = encode("orders", Format::Avro, ADDED.map(record));
+    let protobuf = encode("protobuf", Format::Protobuf, PROTO_ENDS.map(|end| [PROTO, end].concat()));
+    std::fs::remove_file(&input).map_err(|error| error.to_string())?;
     let mut note = |name: &str, figure: Figure| {
         eprintln!("{name:>12}: {figure}");
         table.add(name, figure);
     };
+    note(name, Figure::millis("CPU time to encode Avro", avro?));
+    note(name, Figure::millis("CPU time to encode Protobuf", protobuf?));
+    let mut reader = [kr("consume protobuf --decode")];
+    let undecoded = count.abs_diff(count_orders(&reader[0])?);
+    note(name, Figure::errors("Protobuf records that are not decoded", undecoded as u64));
+    run_in_turns(&mut reader, LONG_RUNS)?;
+    note(name, Figure::millis("CPU time to decode Protobuf", median(&mut reader[0].cpu_times)));
+    measure_avro(&kr, &registry, (running, options), &mut note)
+}
+
+/// Measures the decoding of the topic `orders`.
+fn measure_avro(
+    kr: &dyn Fn(&str) -> Program,
+    registry: &MemoryRegistry,
+    (running, options): (&Running, &Options),
+    note: &mut dyn FnMut(&str, Figure),
+) -> Result<(), String> {
+    let (name, servers, url) = (running.system().name(), &running.bootstrap, registry.url());
+    let count = record_count(options);
     let mut programs = vec![kr("consume orders --decode")];
     let requests_before = registry.requests().len();
     note(
@@ -86,7 +139,7 @@ pub async fn measure(
     for program in &mut programs {
         let figure = Figure::millis(format!("decode {count} Avro records"), program.fastest());
         note(program.name, limit.into_iter().fold(figure, Figure::at_most));
-        note(program.name, Figure::millis("CPU time to decode them", median(&mut program.cpu_times)));
+        note(program.name, Figure::millis("CPU time to decode Avro", median(&mut program.cpu_times)));
     }
     let tenth = kr(&format!("consume orders --decode -n {}", count / 10));
     let (few, all) = (peak(&mut tenth.command())?, peak(&mut programs[0].command())?);
@@ -95,28 +148,18 @@ pub async fn measure(
     Ok(())
 }
 
-/// Passes orders to the standard input of a program.
-fn write_orders(program: &Program, count: usize) -> Result<(), String> {
-    let mut child = program
-        .command()
-        .stdin(Stdio::piped())
-        .stderr(Stdio::inherit())
-        .spawn()
-        .map_err(|error| error.to_string())?;
-    let mut input = BufWriter::new(child.stdin.take().ok_or("it has no input")?);
+/// Writes orders as lines of JSON.
+fn write_orders(path: &Path, count: usize) -> std::io::Result<()> {
+    let mut input = BufWriter::new(std::fs::File::create(path)?);
     for id in 0..count {
         let (status, note) = if id % 3 == 0 { ("NEW", "null") } else { ("PAID", "\"leave at the door\"") };
         let (small, second) = (id % 1000, id % 60);
         writeln!(
             input,
             r#"{{"id":{id},"customer":"customer-{small}","status":"{status}","total":{small}.95,"created":"2026-01-31T12:00:{second:02}.250Z","note":{note},"items":[{{"sku":"A-{small}","weight":0.25}},{{"sku":"B-{second}","weight":{small}.5}}]}}"#
-        )
-        .map_err(|error| error.to_string())?;
+        )?;
     }
-    input.flush().map_err(|error| error.to_string())?;
-    drop(input);
-    let status = child.wait().map_err(|error| error.to_string())?;
-    if status.success() { Ok(()) } else { Err(format!("kr produce ended: {status}")) }
+    input.flush()
 }
 
 /// Runs a program, and returns the number of its lines that are decoded orders.

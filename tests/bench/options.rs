@@ -32,7 +32,7 @@ pub enum Part {
     Compaction,
     /// The command line, compared with other programs.
     Commands,
-    /// Avro records to JSON, compared with confluent-kafka for Python.
+    /// Avro and Protobuf to JSON and back, compared with confluent-kafka for Python.
     Decoding,
     /// Memory of an idle cluster after a load, and with many partitions.
     Footprint,
