@@ -40,13 +40,19 @@ impl Parsed {
     /// Returns the file for the linker.
     fn finish(self) -> Result<File, SchemaError> {
         let Parsed(file, Rewritten { options, edition, .. }) = self;
-        if options.is_empty() && edition.is_none() {
+        if options.is_empty()
+            && edition.is_none()
+            && !editions::has_similar_fields(file.file_descriptor_proto())
+        {
             return Ok(file);
         }
         let mut descriptor = file.file_descriptor_proto().transcode_to_dynamic();
         text_options::restore(&mut descriptor, &options);
         let mut bytes = descriptor.encode_to_vec();
-        edition.map_or(Ok(()), |edition| editions::mark(&edition, &mut bytes))?;
+        match edition {
+            Some(edition) => editions::mark(&edition, &mut bytes)?,
+            None => editions::mark_descriptor(&mut bytes)?,
+        }
         File::decode_file_descriptor_proto(&bytes[..])
             .map_err(|error| SchemaError::Invalid(error.to_string()))
     }

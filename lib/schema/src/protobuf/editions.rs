@@ -2,7 +2,14 @@
 //!
 //! The libraries know only proto2 and proto3. So a file of an edition is compiled as proto2, and has its edition in an
 //! unknown field of its options. The functions here answer for a field of any file how it is written.
+//!
+//! The same is done with proto3 if two fields differ only in case and underscores, such as `__deleted` and `deleted` from
+//! Debezium. Only the library refuses these.
 
+use std::collections::BTreeSet;
+
+use prost::Message as _;
+use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 use prost_reflect::{
     DynamicMessage, ExtensionDescriptor, FieldDescriptor, FileDescriptor, Kind, ReflectMessage as _, Syntax,
 };
@@ -14,7 +21,9 @@ use crate::error::{DataError, SchemaError};
 /// Editions with their numbers in a descriptor. All have the same defaults for the features that affect data.
 const EDITIONS: [(&str, u64); 3] = [("2023", 1000), ("2024", 1001), ("2026", 1002)];
 
-/// Number of the unknown field with the edition.
+const PROTO3: &str = "proto3";
+
+/// Number of the unknown field with the edition, or with [`PROTO3`].
 const EDITION_OPTION: u32 = (1 << 29) - 2;
 
 /// Numbers of fields of a `FileDescriptorProto`.
@@ -43,15 +52,32 @@ pub(super) fn mark(edition: &str, descriptor: &mut Vec<u8>) -> Result<(), Schema
     if EDITIONS.iter().all(|(name, _)| *name != edition) {
         return Err(unsupported(&format!("{edition:?}")));
     }
-    let mut options = Vec::new();
-    wire::write_sized(EDITION_OPTION, edition.as_bytes(), &mut options);
-    wire::write_sized(OPTIONS_FIELD, &options, descriptor);
-    wire::write_sized(SYNTAX_FIELD, b"proto2", descriptor);
+    compile_as_proto2(edition, descriptor);
     Ok(())
 }
 
-/// Applies [`mark`] to an encoded `FileDescriptorProto` if it has an edition.
+fn compile_as_proto2(actual: &str, descriptor: &mut Vec<u8>) {
+    let mut options = Vec::new();
+    wire::write_sized(EDITION_OPTION, actual.as_bytes(), &mut options);
+    wire::write_sized(OPTIONS_FIELD, &options, descriptor);
+    wire::write_sized(SYNTAX_FIELD, b"proto2", descriptor);
+}
+
+/// Returns true for proto3 with names of fields that the library takes for equal.
+pub(super) fn has_similar_fields(file: &FileDescriptorProto) -> bool {
+    fn is_affected(message: &DescriptorProto) -> bool {
+        let mut names = BTreeSet::new();
+        !message.field.iter().all(|field| names.insert(field.name().replace('_', "").to_ascii_lowercase()))
+            || message.nested_type.iter().any(is_affected)
+    }
+    file.syntax() == PROTO3 && file.message_type.iter().any(is_affected)
+}
+
+/// Turns an encoded `FileDescriptorProto` into proto2 if it has an edition or [similar fields](has_similar_fields).
 pub(super) fn mark_descriptor(descriptor: &mut Vec<u8>) -> Result<(), SchemaError> {
+    if FileDescriptorProto::decode(&descriptor[..]).is_ok_and(|file| has_similar_fields(&file)) {
+        compile_as_proto2(PROTO3, descriptor);
+    }
     let (mut rest, mut is_edition, mut number) = (&descriptor[..], false, 0);
     let mut next = || -> Result<_, DataError> {
         let (field, wire_type) = wire::read_tag(&mut rest)?;
@@ -71,12 +97,20 @@ pub(super) fn mark_descriptor(descriptor: &mut Vec<u8>) -> Result<(), SchemaErro
     }
 }
 
-/// Extends the encoded `FileDescriptorProto` of a file so that other libraries see its edition.
+/// Extends the encoded `FileDescriptorProto` of a file so that other libraries see its real syntax.
 pub(super) fn reveal(file: &FileDescriptor, descriptor: &mut Vec<u8>) {
     if let Some((_, number)) = known(file) {
         wire::write_sized(SYNTAX_FIELD, b"editions", descriptor);
         wire::write_nonzero(EDITION_FIELD, number as i64, descriptor);
+    } else if syntax(file) != file.syntax() {
+        wire::write_sized(SYNTAX_FIELD, PROTO3.as_bytes(), descriptor);
     }
+}
+
+/// Returns the syntax of a file without an edition.
+pub(super) fn syntax(file: &FileDescriptor) -> Syntax {
+    let is_marked = unknown_texts(&file.options(), EDITION_OPTION).last().is_some_and(|text| text == PROTO3);
+    if is_marked { Syntax::Proto3 } else { file.syntax() }
 }
 
 fn known(file: &FileDescriptor) -> Option<(&'static str, u64)> {
@@ -113,7 +147,10 @@ pub(super) fn presence(field: &FieldDescriptor) -> Presence {
     };
     if field.is_required() || has("LEGACY_REQUIRED") {
         Presence::Required
-    } else if !field.supports_presence() || field.kind().as_message().is_none() && has("IMPLICIT") {
+    } else if field.kind().as_message().is_none()
+        && field.containing_oneof().is_none()
+        && (syntax(&file) == Syntax::Proto3 || has("IMPLICIT"))
+    {
         Presence::Implicit
     } else {
         Presence::Explicit
@@ -133,7 +170,7 @@ fn packs(kind: &Kind, options: &DynamicMessage, file: &FileDescriptor) -> bool {
             None if options.has_field_by_name("packed") => {
                 options.get_field_by_name("packed").is_some_and(|packed| packed.as_bool() == Some(true))
             }
-            None => file.syntax() == Syntax::Proto3,
+            None => syntax(file) == Syntax::Proto3,
         }
 }
 

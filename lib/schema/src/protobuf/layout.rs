@@ -67,6 +67,8 @@ pub(super) enum Form {
     Value,
     /// Confluent's decimal, which is a number in the readable style.
     Decimal,
+    /// Debezium's `VariableScaleDecimal`, which is one too.
+    VariableDecimal,
 }
 
 #[derive(Debug)]
@@ -129,6 +131,13 @@ pub(super) struct EnumLayout {
     pub numbers: BTreeMap<String, i32>,
     /// True for `google.protobuf.NullValue`, whose only value is `null` in JSON.
     pub is_null: bool,
+}
+
+impl Form {
+    /// Returns true if an `Any` has the fields of such a message beside its type, and not under `value`.
+    pub(super) fn is_inlined_in_any(self) -> bool {
+        matches!(self, Self::Fields | Self::Decimal | Self::VariableDecimal)
+    }
 }
 
 impl ValueType {
@@ -217,6 +226,9 @@ fn form(message: &MessageDescriptor) -> Form {
     match (message.parent_file().name().strip_prefix("google/protobuf/"), message.full_name()) {
         (_, "confluent.type.Decimal") if has_fields(&[Kind::Bytes, Kind::Uint32, Kind::Int32]) => {
             Form::Decimal
+        }
+        _ if message.name() == "VariableScaleDecimal" && has_fields(&[Kind::Int32, Kind::Bytes]) => {
+            Form::VariableDecimal
         }
         (_, "google.protobuf.Any") if has_fields(&[Kind::String, Kind::Bytes]) => Form::Any,
         (Some("timestamp.proto"), _) => Form::Timestamp,

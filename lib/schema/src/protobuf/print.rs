@@ -29,10 +29,10 @@ pub(super) fn print(file: &FileDescriptor, order: Order) -> String {
     let printer = Printer {
         names: Names::new(file.parent_pool()),
         order,
-        syntax: Some(file.syntax()).filter(|_| edition.is_none()),
+        syntax: Some(editions::syntax(file)).filter(|_| edition.is_none()),
     };
     let package = file.package_name();
-    let syntax = if file.syntax() == Syntax::Proto3 { "proto3" } else { "proto2" };
+    let syntax = if editions::syntax(file) == Syntax::Proto3 { "proto3" } else { "proto2" };
     let mut head = vec![match edition {
         Some(edition) => format!("edition = \"{edition}\";\n"),
         None => format!("syntax = \"{syntax}\";\n"),

@@ -90,7 +90,7 @@ pub(super) fn label(field: &FieldDescriptor) -> Option<&'static str> {
     } else if field.is_map() || editions::of(&field.parent_file()).is_some() {
         None
     } else {
-        let is_proto2 = field.parent_file().syntax() == prost_reflect::Syntax::Proto2;
+        let is_proto2 = editions::syntax(&field.parent_file()) == prost_reflect::Syntax::Proto2;
         field.containing_oneof().map_or(is_proto2, |oneof| oneof.is_synthetic()).then_some("optional")
     }
 }

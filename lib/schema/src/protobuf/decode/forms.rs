@@ -1,4 +1,4 @@
-//! Writes the messages that have a form of their own in JSON: Google's well-known types, and Confluent's decimal.
+//! Writes the messages that have a form of their own in JSON: Google's well-known types, and decimals.
 //!
 //! A value that this form cannot express, such as a time after the year 9999, is written as its fields instead.
 
@@ -50,6 +50,10 @@ impl<'d> Decoder<'_, 'd> {
             Form::Duration => Ok(self.duration(span)),
             Form::FieldMask => Ok(self.field_mask(span)),
             Form::Decimal => Ok(self.is_readable && self.decimal_item(span)),
+            Form::VariableDecimal => {
+                let [scale, unscaled] = self.values(span);
+                Ok(self.is_readable && decimal::write(unscaled.bytes, scale.bits as i32, self.out).is_ok())
+            }
             Form::Struct => self.structure(&message.fields[0], span),
             Form::ListValue => self.list(&message.fields[0], span).map(|()| true),
             Form::Wrapper if !self.is_text_or_other(&message.fields[0], span.clone()) => Ok(false),
@@ -202,7 +206,7 @@ impl<'d> Decoder<'_, 'd> {
 
     fn content_of_any(&mut self, inner: &MessageLayout, data: &'d [u8]) -> Result<(), DataError> {
         let whole = self.push(data);
-        if matches!(inner.form, Form::Fields | Form::Decimal) {
+        if inner.form.is_inlined_in_any() {
             return self.scan(inner, whole).and_then(|span| self.fields(inner, span));
         }
         self.key("value");

@@ -1,4 +1,4 @@
-//! Reads the messages that have a form of their own in JSON: Google's well-known types, and Confluent's decimal.
+//! Reads the messages that have a form of their own in JSON: Google's well-known types, and decimals.
 //!
 //! Each of them may also be written as its fields, as decoding does for values that this form cannot express.
 
@@ -67,6 +67,11 @@ impl<'j> Encoder<'_, 'j> {
             Form::Fields => return Ok(false),
             _ if is_object => return Ok(false),
             Form::Decimal => self.decimal(json, None)?,
+            Form::VariableDecimal => {
+                let Decimal { unscaled, scale } = Decimal::parse(json.unquoted())?;
+                wire::write_nonzero(1, scale.into(), self.out);
+                wire::write_sized(2, &unscaled, self.out);
+            }
             Form::Wrapper => self.value(&message.fields[0], json, false)?,
             Form::FieldMask => self.field_mask(json)?,
             Form::Timestamp | Form::Duration => {
@@ -155,9 +160,7 @@ impl<'j> Encoder<'_, 'j> {
             (_, Some(data)) if count == 2 => {
                 base64(data).map(|data| this.out.extend(data)).map_err(|error| error.in_field(UNKNOWN))
             }
-            (Some(inner), _) if matches!(inner.form, Form::Fields | Form::Decimal) => {
-                this.fields(inner, json, true)
-            }
+            (Some(inner), _) if inner.form.is_inlined_in_any() => this.fields(inner, json, true),
             (_, None) if count == 1 => Ok(()),
             (Some(inner), _) => match json.member("value").filter(|_| count == 2) {
                 Some(value) => this.message(inner, value).map_err(|error| error.in_field("value")),

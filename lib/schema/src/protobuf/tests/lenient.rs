@@ -59,6 +59,19 @@ fn any_option_without_an_effect_on_data_is_accepted_also_in_an_import() {
     }
 }
 
+#[test]
+fn schema_of_debezium_may_have_similar_names_and_its_own_decimal() {
+    let text = "syntax = \"proto3\";\n\nmessage Value {\n  bool deleted = 1;\n  optional string __deleted = 2;\n  \
+        repeated int32 ids = 3;\n  VariableScaleDecimal sum = 4;\n\n  message VariableScaleDecimal {\n    \
+        int32 scale = 1;\n    bytes value = 2;\n  }\n}\n";
+    for schema in [parse(text), parse(&parse(text).serialized().unwrap())] {
+        assert_eq!(schema.text(), text);
+        let (json, data) = (r#"{"deleted":false,"ids":[1],"sum":0.07}"#, [26, 1, 1, 34, 5, 8, 2, 18, 1, 7]);
+        assert_eq!(encode(&schema, "Value", json).unwrap(), data);
+        assert_eq!(decode(&schema, "Value", &data, JsonStyle::Readable).unwrap(), json);
+    }
+}
+
 const EDITION: &str = r#"edition = "2023";
 
 option features = { field_presence: IMPLICIT };
