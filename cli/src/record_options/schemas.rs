@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, ValueHint};
 use kr_records::schemas::{DecoderOptions, FixedSchema, NamedSchema, RecordField, SchemaChoice, SchemaName};
+use kr_registry::Version;
 use kr_schema::{JsonStyle, Message};
 use kr_text::causes::with_causes;
 
@@ -133,14 +134,15 @@ impl RecordSchemaArgs {
             ..DecoderOptions::default()
         };
         for field in RecordField::BOTH {
-            let schema = match self.load(field, None, context).await? {
-                Some(SchemaChoice::File(file)) => file.schema,
-                Some(SchemaChoice::Registered(named)) => named.schema,
+            let (schema, id) = match self.load(field, None, context).await? {
+                Some(SchemaChoice::File(file)) => (file.schema, None),
+                Some(SchemaChoice::Registered(named)) => (named.schema, named.id),
                 _ => continue,
             };
             let message = self.message(field).map_or(Ok(Message::default()), |name| schema.message(name));
             let message = message.map_err(|error| CliError::usage(format!("--{field}-message: {error}")))?;
-            options.fixed[field] = Some(FixedSchema { schema, message });
+            let is_any_version = matches!(self.schema(field), Some(SchemaName::Subject(_, Version::Latest)));
+            options.fixed[field] = Some(FixedSchema { schema, message, id, is_any_version });
         }
         Ok(options)
     }

@@ -58,6 +58,7 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
     if undecoded.count > 0 && output.decoder.outage().is_none() {
         context.warn(&format!("warning: {undecoded}"));
     }
+    output.decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
     if undecoded.has_decoded_value && undecoded.stored_values > 0 {
         let count = counted(undecoded.stored_values, "value");
         context.warn(&format!("warning: {count} without a schema id could not be decoded"));

@@ -152,6 +152,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     if undecoded.count > 0 && decoder.outage().is_none() {
         context.warn(&format!("warning: {undecoded}"));
     }
+    decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
     if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
         context.note("hint: values start with a schema id; use --decode to show their fields");
     }

@@ -185,6 +185,34 @@ fn number_that_the_schema_refuses_is_text_only_if_the_schema_has_nothing_else() 
 }
 
 #[test]
+fn record_of_another_version_is_read_with_that_version_or_reported() {
+    let transfer = |first: &str, second: &str| {
+        let fields = [first, second].map(|name| serde_json::json!({"name": name, "type": "string"}));
+        serde_json::json!({"type": "record", "name": "Transfer", "fields": fields}).to_string()
+    };
+    let (old, new) = (transfer("from", "to"), transfer("to", "from"));
+    let (shop, _registry) = shop(&[("u-value", Format::Avro, &old), ("u-value", Format::Avro, &new)]);
+    shop.store(&[(b"", b"\0\0\0\0\x01\x06ann\x06bob")]);
+    let directory = tempfile::tempdir().unwrap();
+    let file = |name: &str, text: &str| {
+        std::fs::write(directory.path().join(name), text).unwrap();
+        directory.path().join(name).display().to_string()
+    };
+    for name in ["u-value", "u-value@1", &file("old.avsc", &old)] {
+        let ran = shop.read(&format!("consume u --value-schema {name}"));
+        assert_eq!(ran.page(), "[exit 0]\n{\"from\":\"ann\",\"to\":\"bob\"}\n");
+    }
+    for name in ["u-value@2", "2", &file("new.avsc", &new)] {
+        let ran = shop.read(&format!("consume u --value-schema {name}"));
+        assert!(
+            ran.code == 0 && ran.stderr.starts_with("warning: values with schema id 1 "),
+            "{}",
+            ran.page()
+        );
+    }
+}
+
+#[test]
 fn copy_keeps_a_value_that_would_be_refused_as_new_input() {
     let (shop, _registry) = shop(&[("u-value", Format::Avro, r#"{"type":"string","logicalType":"uuid"}"#)]);
     shop.store(&[(b"", b"\0\0\0\0\x01\x02x")]);

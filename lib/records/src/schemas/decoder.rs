@@ -9,9 +9,10 @@ use std::time::{Duration, Instant};
 
 use kr_client::{ErrorClass, RecordRef};
 use kr_registry::{Registry, Version};
-use kr_schema::{DataError, Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
+use kr_schema::{Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
 
 use super::decoded::{DecodedRecord, Fields, Outcome, RecordField};
+use super::fixed::{FixedDecoder, FixedSchema};
 use crate::decode::TOPICS;
 
 /// Number of unknown ids after which no further ids of keys, or of values, are requested. Other binary data looks like a
@@ -28,21 +29,12 @@ const BINARY_KEY_BYTES: [usize; 2] = [8, 16];
 const APICURIO_HEADERS: Fields<&str> =
     Fields { key: "apicurio.key.globalId", value: "apicurio.value.globalId" };
 
-/// Schema for all keys or all values, whatever their frames say.
-#[derive(Clone, Debug)]
-pub struct FixedSchema {
-    /// The schema.
-    pub schema: Arc<Schema>,
-    /// Protobuf message. By default, it is the one that the frame names, or else the first.
-    pub message: Message,
-}
-
 /// Sources of schemas, and the form of the results. The default decodes nothing.
 #[derive(Clone, Debug, Default)]
 pub struct DecoderOptions {
     /// Registry of the ids in the records.
     pub registry: Option<Registry>,
-    /// Schemas that replace the registry.
+    /// Schemas that the user has named.
     pub fixed: Fields<Option<FixedSchema>>,
     /// Spelling of values.
     pub style: JsonStyle,
@@ -73,8 +65,7 @@ pub struct RecordDecoder {
     outage: Option<(kr_registry::Error, Instant)>,
     /// True if the registry has denied access to the schema of a value.
     is_denied: bool,
-    /// True if the last data with a fixed schema had no frame.
-    is_unframed: Fields<bool>,
+    fixed: Fields<Option<FixedDecoder>>,
     has_skipped_frames: bool,
     decoded: DecodedRecord,
 }
@@ -82,7 +73,9 @@ pub struct RecordDecoder {
 impl RecordDecoder {
     /// Creates a decoder that has loaded nothing.
     pub fn new(options: DecoderOptions) -> Self {
-        Self { options, ..Self::default() }
+        let Fields { key, value } = options.fixed.clone();
+        let fixed = Fields { key: key.map(FixedDecoder::new), value: value.map(FixedDecoder::new) };
+        Self { options, fixed, ..Self::default() }
     }
 
     /// Returns the result of the last calls of [`RecordDecoder::decode`].
@@ -98,6 +91,17 @@ impl RecordDecoder {
     /// Returns true if a value had a schema id, but there is no registry.
     pub fn has_skipped_frames(&self) -> bool {
         self.has_skipped_frames
+    }
+
+    /// Returns a warning for keys and for values if the named schema may have misread some.
+    pub fn doubts(&self) -> impl Iterator<Item = String> {
+        RecordField::BOTH.into_iter().filter_map(|field| {
+            let id = self.fixed[field].as_ref()?.doubtful_id?;
+            Some(format!(
+                "{field}s with schema id {id} were decoded with --{field}-schema, so their fields may be wrong; \
+                 use --decode instead for the schema of each record"
+            ))
+        })
     }
 
     /// Returns true if the keys of a topic are known to have a schema. Fails if the registry is unavailable.
@@ -119,12 +123,15 @@ impl RecordDecoder {
         self.options.registry.as_ref()?;
         let is_paused = |(_, since): &(_, Instant)| !self.options.retries || since.elapsed() < RETRY_PAUSE;
         RecordField::BOTH.into_iter().find_map(|field| {
-            let is_asked = self.options.fixed[field].is_none() && self.unknown_ids[field] < UNKNOWN_IDS_MAX;
-            let data = field.of(record).filter(|_| fields[field] && is_asked)?;
+            let data =
+                field.of(record).filter(|_| fields[field] && self.unknown_ids[field] < UNKNOWN_IDS_MAX)?;
             let id = frame(record, field, data).ok()?.id;
             let is_loaded =
-                self.schemas.get(&(field, id)).is_some_and(|topics| topics.contains_key(record.topic));
-            let is_missing = !is_loaded && !self.outage.as_ref().is_some_and(is_paused);
+                || self.schemas.get(&(field, id)).is_some_and(|topics| topics.contains_key(record.topic));
+            let is_missing = match &self.fixed[field] {
+                Some(fixed) => fixed.needs(record.topic, id),
+                None => !is_loaded() && !self.outage.as_ref().is_some_and(is_paused),
+            };
             (is_missing && !is_internal(record)).then(|| MissingSchema {
                 topic: Arc::clone(record.topic),
                 field,
@@ -141,6 +148,10 @@ impl RecordDecoder {
         MissingSchema { topic, field, id }: MissingSchema,
     ) -> Result<(), kr_registry::Error> {
         let Some(registry) = &self.options.registry else { return Ok(()) };
+        if let Some(fixed) = &mut self.fixed[field] {
+            fixed.load(registry, topic, field, id).await;
+            return Ok(());
+        }
         let found = registry.schema(id, Some(&field.subject(&topic))).await;
         if let Some(error) = found.as_ref().err().filter(|error| error.is_unavailable()) {
             let is_new = self.outage.replace((error.clone(), Instant::now())).is_none();
@@ -169,8 +180,11 @@ impl RecordDecoder {
             self.decoded[field].json.clear();
             self.decoded[field].outcome = Outcome::Stored;
             let Some(data) = field.of(record) else { continue };
-            let outcome = match self.options.fixed[field] {
-                Some(_) => self.with_fixed_schema(record, field, data),
+            let outcome = match &mut self.fixed[field] {
+                Some(fixed) => {
+                    let framed = (data, frame(record, field, data));
+                    fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json)
+                }
                 None => self.with_registry(record, field, data),
             };
             let decoded = &mut self.decoded[field];
@@ -234,38 +248,6 @@ impl RecordDecoder {
                 Err(format!("schema {id} was not requested, because {UNKNOWN_IDS_MAX} other ids have failed"))
             }
         }
-    }
-
-    /// Decodes data with or without a frame. Avro without one can start like a frame, so the form of the previous record is
-    /// tried first.
-    fn with_fixed_schema(
-        &mut self,
-        record: &RecordRef<'_>,
-        field: RecordField,
-        data: &[u8],
-    ) -> Result<Outcome, String> {
-        let Some(FixedSchema { schema, message }) = &self.options.fixed[field] else {
-            return Ok(Outcome::Stored);
-        };
-        let (style, json) = (self.options.style, &mut self.decoded[field].json);
-        let mut attempt = |frame: Option<&Frame<'_>>| -> Result<Outcome, DataError> {
-            let message = match frame {
-                Some(frame) => schema.decode_frame(frame, message, style, json)?,
-                None => schema.decode(data, message, style, json).map(|()| message.clone())?,
-            };
-            Ok(Outcome::Json { id: frame.map(|frame| frame.id), message, style })
-        };
-        let outcome = match frame(record, field, data) {
-            Ok(frame) if self.is_unframed[field] => attempt(None).or_else(|_| attempt(Some(&frame))),
-            Ok(frame) => attempt(Some(&frame)).or_else(|error| attempt(None).map_err(|_| error)),
-            Err(FrameError::Absent) => attempt(None),
-            Err(other) => attempt(None)
-                .map_err(|error| DataError { reason: format!("{}; {other}", error.reason), ..error }),
-        };
-        if let Ok(Outcome::Json { id, .. }) = &outcome {
-            self.is_unframed[field] = id.is_none();
-        }
-        outcome.map_err(|error| format!("the data does not match the schema: {error}"))
     }
 }
 

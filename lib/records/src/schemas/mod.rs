@@ -7,14 +7,16 @@ mod advisor;
 mod decoded;
 mod decoder;
 mod encoder;
+mod fixed;
 mod name;
 #[cfg(test)]
 mod tests;
 
 pub use advisor::{SchemaAdvisor, SchemaWarning};
 pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
-pub use decoder::{DecoderOptions, FixedSchema, MissingSchema, RecordDecoder};
+pub use decoder::{DecoderOptions, MissingSchema, RecordDecoder};
 pub use encoder::{
     EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, SchemaChoice,
 };
+pub use fixed::FixedSchema;
 pub use name::{NamedSchema, SchemaName};

@@ -17,7 +17,10 @@ const PAIR: &str =
 
 fn decoder(schema: &str) -> RecordDecoder {
     let schema = Arc::new(Schema::parse(Format::Avro, schema, &[]).unwrap());
-    let fixed = Fields { key: None, value: Some(FixedSchema { schema, message: Message::default() }) };
+    let fixed = Fields {
+        key: None,
+        value: Some(FixedSchema { schema, message: Message::default(), id: None, is_any_version: false }),
+    };
     RecordDecoder::new(DecoderOptions { fixed, ..DecoderOptions::default() })
 }
 
@@ -59,6 +62,15 @@ fn data_that_has_both_forms_is_read_like_the_previous_record() {
     assert_eq!(text(&mut decoder, both), r#"{"n":1,"s":"d"}"#);
     text(&mut decoder, b"\x02\x02a");
     assert_eq!(text(&mut decoder, both), r#"{"n":0,"s":"abc\u0002\u0002d"}"#);
+}
+
+#[test]
+fn second_schema_id_is_doubtful_without_a_registry() {
+    let mut decoder = decoder(PAIR);
+    for (id, doubts) in [(7, 0), (7, 0), (8, 1)] {
+        text(&mut decoder, &[0, 0, 0, 0, id, 2, 0]);
+        assert_eq!(decoder.doubts().count(), doubts);
+    }
 }
 
 #[test]

@@ -1,0 +1,168 @@
+//! Decodes keys or values with the schema that the user has named.
+//!
+//! Data that was written with another schema can be misread without any error, for example if two fields have changed places.
+//! So the schema of each id is loaded too. It replaces another version of a subject, and otherwise leads to a warning: the
+//! user may have named a schema because the ids belong to another registry.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_registry::Registry;
+use kr_schema::{DataError, Format, Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
+
+use super::decoded::{Outcome, RecordField};
+
+/// Number of ids that are compared with the named schema. Data without a frame can look like a new id again and again.
+const IDS_MAX: usize = 100;
+
+/// Time for a request whose only purpose is a warning. A file is often named because the registry does not work.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Schema for all keys or all values.
+#[derive(Clone, Debug)]
+pub struct FixedSchema {
+    /// The schema.
+    pub schema: Arc<Schema>,
+    /// Protobuf message. By default, it is the one that the frame names, or else the first.
+    pub message: Message,
+    /// Its id, unless it is a file.
+    pub id: Option<SchemaId>,
+    /// True if a subject was named without a version, so that a record is decoded with its own version.
+    pub is_any_version: bool,
+}
+
+/// Relation of the schema of an id to the named one.
+#[derive(Debug)]
+enum Relation {
+    Same,
+    /// It describes the same record, and is used instead.
+    Version(Arc<Schema>, Message),
+    Different,
+    /// The registry did not provide it.
+    Unknown,
+}
+
+/// Decoder for keys or for values.
+#[derive(Debug)]
+pub(super) struct FixedDecoder {
+    fixed: FixedSchema,
+    /// Relations by id and topic.
+    relations: BTreeMap<SchemaId, BTreeMap<Arc<str>, Relation>>,
+    /// Number of ids that the registry did not provide; [`IDS_MAX`] once it is unavailable.
+    unknown_ids: usize,
+    /// True if the last data had no frame.
+    is_unframed: bool,
+    /// Id that the named schema is taken to have: its own, or else that of the first record.
+    expected_id: Option<SchemaId>,
+    /// First id of data that may have been misread.
+    pub doubtful_id: Option<SchemaId>,
+}
+
+impl FixedDecoder {
+    pub(super) fn new(fixed: FixedSchema) -> Self {
+        let (relations, expected_id) = (BTreeMap::new(), fixed.id);
+        Self { fixed, relations, unknown_ids: 0, is_unframed: false, expected_id, doubtful_id: None }
+    }
+
+    fn relation(&self, topic: &str, id: SchemaId) -> Option<&Relation> {
+        // The JSON of a JSON Schema is the data itself.
+        if self.fixed.id == Some(id) || self.fixed.schema.format() == Format::Json {
+            return Some(&Relation::Same);
+        }
+        self.relations.get(&id)?.get(topic)
+    }
+
+    /// Returns true if the schema of this id should be [loaded](FixedDecoder::load).
+    pub(super) fn needs(&self, topic: &str, id: SchemaId) -> bool {
+        self.unknown_ids < IDS_MAX && self.relation(topic, id).is_none()
+    }
+
+    /// Compares the schema of an id with the named one. Cancel safe.
+    pub(super) async fn load(
+        &mut self,
+        registry: &Registry,
+        topic: Arc<str>,
+        field: RecordField,
+        id: SchemaId,
+    ) {
+        let subject = field.subject(&topic);
+        let request = registry.schema(id, Some(&subject));
+        let found = if self.fixed.is_any_version {
+            Some(request.await)
+        } else {
+            tokio::time::timeout(CHECK_TIMEOUT, request).await.ok()
+        };
+        let relation = match found {
+            Some(Ok(own)) => self.compare(own),
+            failed => {
+                let is_available = matches!(failed, Some(Err(error)) if !error.is_unavailable());
+                self.unknown_ids = if is_available { self.unknown_ids + 1 } else { IDS_MAX };
+                Relation::Unknown
+            }
+        };
+        self.relations.entry(id).or_default().insert(topic, relation);
+    }
+
+    fn compare(&self, own: Arc<Schema>) -> Relation {
+        let FixedSchema { schema, message, is_any_version, .. } = &self.fixed;
+        if own.format() != schema.format() {
+            return Relation::Different;
+        }
+        if own.normalized_text() == schema.normalized_text() {
+            return Relation::Same;
+        }
+        let has_record = match own.format() {
+            Format::Protobuf => schema.record_name(message).is_some_and(|name| own.message(&name).is_ok()),
+            Format::Avro | Format::Json => own.record_name(message) == schema.record_name(message),
+        };
+        match message.name().map_or(Ok(Message::default()), |name| own.message(name)) {
+            Ok(message) if *is_any_version && has_record => Relation::Version(own, message),
+            _ => Relation::Different,
+        }
+    }
+
+    /// Decodes data with or without a frame. Avro without one can start like a frame, so the form of the previous record is
+    /// tried first.
+    pub(super) fn decode(
+        &mut self,
+        topic: &str,
+        (data, frame): (&[u8], Result<Frame<'_>, FrameError>),
+        style: JsonStyle,
+        json: &mut Vec<u8>,
+    ) -> Result<Outcome, String> {
+        let FixedSchema { schema, message, .. } = &self.fixed;
+        let relation = frame.ok().and_then(|frame| self.relation(topic, frame.id));
+        let mut attempt = |frame: Option<&Frame<'_>>| -> Result<Outcome, DataError> {
+            let message = match (frame, relation) {
+                (Some(frame), Some(Relation::Version(own, message))) => {
+                    own.decode_frame(frame, message, style, json)?
+                }
+                (Some(frame), _) => schema.decode_frame(frame, message, style, json)?,
+                (None, _) => schema.decode(data, message, style, json).map(|()| message.clone())?,
+            };
+            Ok(Outcome::Json { id: frame.map(|frame| frame.id), message, style })
+        };
+        let outcome = match frame {
+            Ok(frame) if self.is_unframed => attempt(None).or_else(|_| attempt(Some(&frame))),
+            Ok(frame) => attempt(Some(&frame)).or_else(|error| attempt(None).map_err(|_| error)),
+            Err(FrameError::Absent) => attempt(None),
+            Err(other) => attempt(None)
+                .map_err(|error| DataError { reason: format!("{}; {other}", error.reason), ..error }),
+        };
+        if let Ok(Outcome::Json { id, .. }) = outcome {
+            let is_doubtful = match relation {
+                Some(Relation::Same | Relation::Version(..)) => false,
+                Some(Relation::Different) => true,
+                // Protobuf has the numbers of its fields in the data, so other versions are rarely misread.
+                Some(Relation::Unknown) | None => {
+                    schema.format() == Format::Avro
+                        && self.expected_id.is_some_and(|expected| Some(expected) != id)
+                }
+            };
+            self.doubtful_id = self.doubtful_id.or(id.filter(|_| is_doubtful));
+            (self.is_unframed, self.expected_id) = (id.is_none(), self.expected_id.or(id));
+        }
+        outcome.map_err(|error| format!("the data does not match the schema: {error}"))
+    }
+}
