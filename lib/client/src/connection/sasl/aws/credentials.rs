@@ -73,11 +73,16 @@ impl Credentials {
     }
 }
 
-/// Loads the credentials. A selected role or profile is never replaced by another identity.
+/// Loads the credentials. As in Java, the role of the login module is used only if its profile is unset or fails. Unlike
+/// there, neither is replaced by an identity that the login module does not name.
 pub(super) async fn load(options: &AwsOptions) -> Result<Credentials, SecurityError> {
-    let loaded = match options.option("awsRoleArn") {
-        Some(role) => assume_role(role, options).await,
-        None => own_credentials(options).await,
+    let loaded = match (options.option("awsProfileName"), options.option("awsRoleArn")) {
+        (_, None) => own_credentials(options).await,
+        (None, Some(role)) => assume_role(role, options).await,
+        (Some(_), Some(role)) => match own_credentials(options).await {
+            Ok(credentials) => Ok(credentials),
+            Err(first) => assume_role(role, options).await.map_err(|second| format!("{first}; {second}")),
+        },
     };
     loaded.map_err(SecurityError::aws_credentials)
 }
@@ -114,20 +119,17 @@ async fn own_credentials(options: &AwsOptions) -> Result<Credentials, String> {
 
 async fn assume_role(role: &str, options: &AwsOptions) -> Result<Credentials, String> {
     let mut aws = program("aws", options);
-    let session = options.option("awsRoleSessionName").unwrap_or("kr");
+    let session = options.option("awsRoleSessionName").unwrap_or("aws-msk-iam-auth");
     aws.args(["sts", "assume-role", "--output=json"]);
     aws.args([format!("--role-arn={role}"), format!("--role-session-name={session}")]);
-    let has_keys = options.option("awsRoleAccessKeyId").is_some();
-    if has_keys {
+    if options.option("awsRoleAccessKeyId").is_some() {
         for (variable, option) in KEYS {
             aws.env_remove(variable).envs(options.option(option).map(|value| (variable, value)));
         }
     }
-    for (flag, value) in [
-        ("--external-id", options.option("awsRoleExternalId")),
-        ("--region", options.option("awsStsRegion")),
-        ("--profile", options.option("awsProfileName").filter(|_| !has_keys)),
-    ] {
+    for (flag, value) in
+        [("--external-id", options.option("awsRoleExternalId")), ("--region", options.option("awsStsRegion"))]
+    {
         aws.args(value.map(|value| format!("{flag}={value}")));
     }
     run(&mut aws, "`aws sts assume-role`").await
@@ -224,7 +226,16 @@ if [ "$1" = sts ]; then echo "{\"Credentials\":$keys}"; else echo "$keys"; fi"#;
         let login = "awsRoleArn=\"arn:x\" awsStsRegion=r awsRoleAccessKeyId=own awsRoleSecretAccessKey=s";
         assert_eq!(
             key_id(login, &ENVIRONMENT).await,
-            "own:sts assume-role --output=json --role-arn=arn:x --role-session-name=kr --region=r"
+            "own:sts assume-role --output=json --role-arn=arn:x --role-session-name=aws-msk-iam-auth --region=r"
+        );
+    }
+
+    #[tokio::test]
+    async fn role_is_assumed_only_if_the_profile_of_the_login_module_fails() {
+        assert_eq!(key_id("awsProfileName=ops awsRoleArn=x", &ENVIRONMENT).await, "of-ops");
+        assert_eq!(
+            key_id("awsProfileName=broken awsRoleArn=x awsRoleSessionName=s", &ENVIRONMENT).await,
+            "of-env:sts assume-role --output=json --role-arn=x --role-session-name=s"
         );
     }
 
