@@ -5,8 +5,18 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     #[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
     resolve_names_without_plugins();
+    share_kerberos_config();
     kr_devcluster::raise_low_file_limit();
     kr::run(std::env::args_os(), kr::Environment::of_process(), kr::Io::of_process()).into()
+}
+
+/// Passes the `krb5.conf` of Java's tools to the system's Kerberos library, which takes it only from the environment.
+#[expect(unsafe_code, reason = "the environment may be changed only before other threads start")]
+fn share_kerberos_config() {
+    if let Some(file) = kr::config::jvm::krb5_config(&kr::Environment::of_process()) {
+        // SAFETY: no other thread is running yet.
+        unsafe { std::env::set_var("KRB5_CONFIG", file) };
+    }
 }
 
 /// Makes glibc resolve host names with `/etc/hosts` and DNS only, regardless of `/etc/nsswitch.conf`.

@@ -7,7 +7,7 @@ use kr_ops::error::Kind;
 
 use super::paths::PathBase;
 use super::providers::{self, Providers};
-use super::{Config, MissingCluster, Property, SecretResolver, property_file, split};
+use super::{Config, MissingCluster, Property, SecretResolver, jvm, property_file, split};
 use crate::environment::Environment;
 use crate::error::CliError;
 
@@ -41,6 +41,11 @@ impl Config {
             options.request_timeout = options.request_timeout.min(timeout);
             options.connect_timeout = options.connect_timeout.min(timeout);
         }
+        let mut of_jvm = Vec::new();
+        if options.security.protocol().is_sasl() {
+            let has_login_module = self.properties().any(|(key, _)| key == "sasl.jaas.config");
+            of_jvm = jvm::apply(&mut options, has_login_module, lookup.environment);
+        }
         self.password(&mut options, lookup)?;
         let variables =
             lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
@@ -52,8 +57,9 @@ impl Config {
         if let Err(error) = options.prepare_security() {
             let failed = CliError::new(Kind::Config, error.to_string());
             let hint = kr_client::Error::from(error).hint().map(str::to_owned);
-            return Err(unsupported.into_iter().chain(hint).fold(failed, CliError::hint));
+            return Err(of_jvm.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
         }
+        warnings.extend(of_jvm);
         warnings.extend(unsupported.into_iter().map(|what| format!("{what} and is ignored")));
         Ok((options, warnings))
     }

@@ -7,6 +7,8 @@
 use std::fs::File;
 use std::path::Path;
 
+use kr_client::options::jaas;
+use kr_client::options::kerberos::{self, KerberosOptions};
 use kr_kafka::properties::Properties;
 
 use super::paths::PathBase;
@@ -39,6 +41,8 @@ const KEY_STORE: PropertyGroup = PropertyGroup {
 const HOST_CHECK: PropertyGroup =
     PropertyGroup { keys: &["ssl.endpoint.identification.algorithm"], replaces: &[] };
 
+const SERVICE: &str = "sasl.kerberos.service.name";
+
 /// Controller listener of a node.
 pub struct ControllerListener<'a> {
     node: &'a Properties,
@@ -54,6 +58,10 @@ impl<'a> ControllerListener<'a> {
 
     /// Changes the security properties of a configuration to those of the listener. `file` is named as their source.
     pub fn apply(&self, config: &mut Config, file: &Path) {
+        let has_kerberos = config.properties().any(|(key, value)| {
+            key.starts_with("sasl.")
+                && (value.value == kerberos::MECHANISM || key.starts_with("sasl.kerberos."))
+        });
         let mut replace = |prefixes: &[&str], pairs: Vec<(&str, String)>| {
             config
                 .properties
@@ -78,8 +86,10 @@ impl<'a> ControllerListener<'a> {
         }
         if protocol.starts_with("SASL_") {
             let mechanism = self.node.get("sasl.mechanism.controller.protocol").unwrap_or("GSSAPI");
-            match self.password_login(mechanism) {
+            match self.login(mechanism) {
                 Some(login) => replace(&["sasl."], vec![("sasl.jaas.config", login)]),
+                // A Kerberos ticket is valid for every listener.
+                None if mechanism == kerberos::MECHANISM && has_kerberos => {}
                 None => config.warnings.push(format!(
                     "{} has no login that this machine can read, so the controllers get the credentials for the \
                      brokers; specify client properties with --controller-config to use others",
@@ -87,6 +97,8 @@ impl<'a> ControllerListener<'a> {
                 )),
             }
             replace(&[], vec![("sasl.mechanism", mechanism.to_owned())]);
+            let service = self.get(SERVICE).filter(|_| mechanism == kerberos::MECHANISM);
+            replace(&[], Vec::from_iter(service.and_then(|name| Some((SERVICE, self.resolve(name)?)))));
         } else {
             replace(&["sasl."], Vec::new());
         }
@@ -114,11 +126,26 @@ impl<'a> ControllerListener<'a> {
         pairs.filter(|pairs| !pairs.is_empty())
     }
 
-    /// Returns the JAAS entry with the user and password of the node itself.
-    fn password_login(&self, mechanism: &str) -> Option<String> {
-        let login = self.get(&format!("{}.sasl.jaas.config", mechanism.to_lowercase()))?;
-        self.resolve(login).filter(|_| mechanism == "PLAIN" || mechanism.starts_with("SCRAM-"))
+    /// Returns the JAAS entry of the node itself, if it has a password or a keytab that is on this machine.
+    fn login(&self, mechanism: &str) -> Option<String> {
+        let login = self.resolve(self.get(&format!("{}.sasl.jaas.config", mechanism.to_lowercase()))?)?;
+        let has_password = mechanism == "PLAIN" || mechanism.starts_with("SCRAM-");
+        (has_password || mechanism == kerberos::MECHANISM && has_keytab(&login) == Some(true))
+            .then_some(login)
     }
+}
+
+/// Returns true if the keytab of a login names its principal. Nodes often have different keytabs at the same path.
+fn has_keytab(login: &str) -> Option<bool> {
+    let mut options = KerberosOptions::default();
+    options.set_login(&jaas::parse(login).ok()?).ok()?;
+    let keytab = kr_text::file::read_bytes(&options.keytab?).ok()?;
+    // A keytab stores each part of a principal after its length.
+    let has_part = |part: &str| {
+        let stored = [&(part.len() as u16).to_be_bytes(), part.as_bytes()].concat();
+        keytab.windows(stored.len()).any(|bytes| bytes == stored)
+    };
+    Some(options.principal?.split(['/', '@']).all(has_part))
 }
 
 #[cfg(test)]
@@ -157,6 +184,21 @@ mod tests {
         let found = properties(NODE, &[]);
         let kept = ["sasl.username=admin", "ssl.ca.location=/ca.pem"];
         assert_eq!(found[1..], [kept[0], kept[1], "security.protocol=SASL_SSL", "sasl.mechanism=PLAIN"]);
+    }
+
+    #[test]
+    fn keytab_of_the_node_is_used_only_if_it_has_the_principal() {
+        let keytab = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&keytab, b"\x05\x02\0\x01R\0\x05kafka\0\x03c11").unwrap();
+        let has_login = |host: &str| {
+            let node = format!(
+                "{NODE}sasl.mechanism.controller.protocol=GSSAPI\nlistener.name.ctrl.gssapi.sasl.jaas.config=\
+                 Krb5LoginModule required useKeyTab=true keyTab=\"{}\" principal=\"kafka/{host}@R\";",
+                keytab.path().display()
+            );
+            properties(&node, &[]).iter().any(|line| line.starts_with("sasl.jaas.config"))
+        };
+        assert_eq!((has_login("c11"), has_login("c1")), (true, false));
     }
 
     #[test]

@@ -3,10 +3,11 @@
 //! The formats differ in the representation of credentials (JAAS, or user and password) and in the location of
 //! certificates.
 
+use kr_client::options::kerberos::{self, KerberosOptions};
 use kr_client::options::registry::{BasicSource, BearerSource, RegistryOptions, RegistryUrl};
 use kr_client::options::secret::redact;
 use kr_client::options::security::{MaterialLocation, OauthOptions};
-use kr_client::options::{Options, aws, jaas};
+use kr_client::options::{Options, aws, jaas, strimzi};
 
 /// Client that the exported file is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -47,6 +48,7 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             (oauth.command.is_some(), "sasl.oauthbearer.token.command"),
             (oauth.assertion.file.is_some() || oauth.assertion.key.is_some(), "sasl.oauthbearer.assertion.*"),
             (oauth.unsecured_subject.is_some(), "the subject of unsecured tokens"),
+            (oauth.uses_strimzi() && format != ExportFormat::Java, "the login with Strimzi's options"),
             (oauth.endpoint_tls.key.is_some(), "the client key for the token endpoint"),
         ] {
             if is_set {
@@ -237,7 +239,7 @@ fn store_type(file: &std::path::Path) -> &'static str {
 fn java_sasl(page: &mut Page, options: &Options) {
     const PACKAGE: &str = "org.apache.kafka.common.security";
     let sasl = options.security.sasl();
-    let mechanism = sasl.mechanism.as_deref().unwrap_or_default();
+    let mechanism = sasl.mechanism_name().unwrap_or_default();
     page.plain("sasl.mechanism", mechanism);
     let user = sasl.username.as_deref().unwrap_or_default();
     let password = sasl.password.as_ref().map_or("", |password| password.expose());
@@ -248,6 +250,7 @@ fn java_sasl(page: &mut Page, options: &Options) {
     let oauth = &sasl.oauth;
     let line = match mechanism {
         "PLAIN" => jaas::write(&format!("{PACKAGE}.plain.PlainLoginModule"), &login),
+        kerberos::MECHANISM => return kerberos_login(page, &sasl.kerberos),
         aws::MECHANISM => {
             page.plain(
                 "sasl.client.callback.handler.class",
@@ -260,6 +263,11 @@ fn java_sasl(page: &mut Page, options: &Options) {
             page.plain("sasl.login.callback.handler.class", &handler);
             page.plain("sasl.client.callback.handler.class", &handler);
             return aws_login(page, &format!("{PACKAGE}.oauthbearer.OAuthBearerLoginModule"), &sasl.aws);
+        }
+        "OAUTHBEARER" if oauth.uses_strimzi() => {
+            page.plain("sasl.login.callback.handler.class", strimzi::HANDLER);
+            let login: Vec<(&str, &str)> = oauth.strimzi.entries().collect();
+            jaas::write(&format!("{PACKAGE}.oauthbearer.OAuthBearerLoginModule"), &login)
         }
         "OAUTHBEARER" => {
             if let Some(url) = &oauth.endpoint {
@@ -277,6 +285,22 @@ fn java_sasl(page: &mut Page, options: &Options) {
         _ => jaas::write(&format!("{PACKAGE}.scram.ScramLoginModule"), &login),
     };
     page.secret("sasl.jaas.config", &line);
+}
+
+/// Writes the service name and the login module for Kerberos, which has no secrets.
+fn kerberos_login(page: &mut Page, options: &KerberosOptions) {
+    page.plain("sasl.kerberos.service.name", options.service_name());
+    let keytab = options.keytab.as_ref().map(|file| file.display().to_string());
+    let login = [
+        ("useTicketCache", options.uses_cache().then_some("true")),
+        ("ticketCache", options.cache.as_deref()),
+        ("useKeyTab", keytab.as_ref().map(|_| "true")),
+        ("keyTab", keytab.as_deref()),
+        ("principal", options.principal.as_deref()),
+    ];
+    let login: Vec<(&str, &str)> =
+        login.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    page.line("sasl.jaas.config", &jaas::write(kerberos::LOGIN_MODULE, &login));
 }
 
 /// Writes the login module for IAM. It is a secret only if it contains keys.
@@ -319,7 +343,20 @@ fn oauth_login(oauth: &OauthOptions) -> Vec<(String, String)> {
 
 fn librdkafka_sasl(page: &mut Page, options: &Options) {
     let sasl = options.security.sasl();
-    page.plain("sasl.mechanisms", sasl.mechanism.as_deref().unwrap_or_default());
+    page.plain("sasl.mechanisms", sasl.mechanism_name().unwrap_or_default());
+    if sasl.mechanism_name() == Some(kerberos::MECHANISM) {
+        let kerberos = &sasl.kerberos;
+        page.plain("sasl.kerberos.service.name", kerberos.service_name());
+        kerberos.principal.iter().for_each(|name| page.plain("sasl.kerberos.principal", name));
+        kerberos
+            .keytab
+            .iter()
+            .for_each(|file| page.plain("sasl.kerberos.keytab", &file.display().to_string()));
+        kerberos
+            .cache
+            .iter()
+            .for_each(|name| page.comment(&format!("set KRB5CCNAME={name} for the ticket cache")));
+    }
     if let Some(user) = &sasl.username {
         page.plain("sasl.username", user);
     }
@@ -400,6 +437,22 @@ mod tests {
                 original.tls().trust.as_ref().map(|trust| &trust.location)
             );
             assert!(!read.tls().verify_host);
+        }
+    }
+
+    #[test]
+    fn kerberos_login_is_exported_for_both_clients() {
+        let login = "Krb5LoginModule required useKeyTab=true keyTab=\"/k\" principal=me serviceName=broker;";
+        let original = options(&[("security.protocol", "SASL_SSL"), ("sasl.jaas.config", login)]);
+        for format in [ExportFormat::Java, ExportFormat::Librdkafka] {
+            let pairs = property_file::parse(&write(&original, format, false));
+            let read = options(&Vec::from_iter(pairs.iter().map(|(k, v)| (k.as_str(), v.as_str()))));
+            let sasl = read.security.sasl();
+            assert_eq!((sasl.mechanism.as_deref(), sasl.kerberos.service_name()), (Some("GSSAPI"), "broker"));
+            assert_eq!(
+                (&sasl.kerberos.keytab, &sasl.kerberos.principal),
+                (&Some("/k".into()), &Some("me".into()))
+            );
         }
     }
 

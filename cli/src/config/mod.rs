@@ -29,6 +29,7 @@ pub mod controller_listener;
 pub(crate) mod dev_login;
 pub mod export;
 pub mod import;
+pub mod jvm;
 pub mod paths;
 pub mod project;
 pub mod property_file;
@@ -308,11 +309,6 @@ impl Config {
         let (name, source) = (&context.value.name, &other.source);
         let message = format!("context \"{name}\" and bootstrap.servers of {source} name different clusters");
         Err(CliError::usage(message).hint("use only one of them, or select the brokers with -b"))
-    }
-
-    /// Adds a client property that all other sources override.
-    pub(crate) fn add_default(&mut self, key: &str, value: SourcedValue<String>) {
-        self.properties.insert(0, Property { key: key.to_owned(), value });
     }
 
     /// Returns the unresolved properties from context, environment and options, in increasing order of precedence.

@@ -52,7 +52,13 @@ pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) ->
     let value = providers::with_paths(value, &path);
     // In librdkafka, `probe` selects the authorities of the system.
     let is_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
-    if is_file && properties::find(key).is_some_and(|property| property.is_path) {
+    let is_path = match key {
+        // Keytabs and ticket caches may have a type, as in `FILE:/x` and `KCM:`.
+        "keyTab" | "ticketCache" | "sasl.kerberos.keytab" => !value.contains(':'),
+        _ if key.starts_with("oauth.") => key.ends_with(".location"),
+        _ => properties::find(key).is_some_and(|property| property.is_path),
+    };
+    if is_file && is_path {
         return path(&value);
     }
     match key {
@@ -63,8 +69,10 @@ pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) ->
         "sasl.jaas.config" => {
             let Ok(entry) = jaas::parse(&value) else { return value };
             let option = |(name, value): &(String, String)| {
-                let is_tls = name.starts_with("ssl.");
-                (name.clone(), if is_tls { with_paths(name, value, replace) } else { value.clone() })
+                let is_path = name.starts_with("ssl.")
+                    || name.ends_with(".location")
+                    || matches!(name.as_str(), "keyTab" | "ticketCache");
+                (name.clone(), if is_path { with_paths(name, value, replace) } else { value.clone() })
             };
             let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
             if options == entry.options { value } else { jaas::write(&entry.module, &options) }
@@ -88,6 +96,12 @@ mod tests {
             ("sasl.oauthbearer.token.endpoint.url", "file:///token", "file:///token"),
             ("client.id", "a-${file:v.properties:id}", "a-${file:/d/v.properties:id}"),
             ("client.id", "ca.pem", "ca.pem"),
+            ("sasl.kerberos.keytab", "FILE:/k", "FILE:/k"),
+            (
+                "sasl.jaas.config",
+                "X required keyTab=k ticketCache=KCM: oauth.access.token.location=t;",
+                "X required keyTab=\"/d/k\" ticketCache=\"KCM:\" oauth.access.token.location=\"/d/t\";",
+            ),
             (
                 "sasl.jaas.config",
                 "X required a=b ssl.truststore.location=t.jks;",

@@ -4,15 +4,13 @@ use std::ffi::OsString;
 use std::pin::Pin;
 use std::time::{Duration, Instant};
 
-use kr_interchange::jaas_file;
-use kr_kafka::jaas;
 use kr_ops::error::Kind;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::options::ScriptOptions;
 use crate::args::GlobalArgs;
-use crate::config::{Config, SourcedValue, ValueSource, split};
+use crate::config::{Config, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::io::CapturedOutput;
@@ -94,22 +92,6 @@ impl Call {
             return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
         }
         (self.context.global, self.context.config) = (global, config);
-        self.add_jaas_file()
-    }
-
-    /// Uses the login in the JAAS file of `$KAFKA_OPTS`, if the client properties need one and have none.
-    fn add_jaas_file(&mut self) -> Result<(), CliError> {
-        const JAAS: &str = "sasl.jaas.config";
-        let has_sasl =
-            self.property("security.protocol").is_some_and(|name| name.to_uppercase().starts_with("SASL"));
-        let file = self.context.environment.var("KAFKA_OPTS").and_then(jaas_file);
-        let Some(file) = file.filter(|_| has_sasl && self.property(JAAS).is_none()) else { return Ok(()) };
-        let text = kr_text::file::read_or_latin1(file)
-            .map_err(|error| CliError::failed(format!("cannot read {}", file.display())).caused_by(error))?;
-        if let Some(value) = jaas::section(&text, "KafkaClient") {
-            let source = ValueSource::File(file.to_owned());
-            self.context.config.add_default(JAAS, SourcedValue { value, source });
-        }
         Ok(())
     }
 

@@ -174,7 +174,7 @@ fn bootstrap_servers_of_command_config_are_used() {
 #[test]
 fn unsupported_sasl_mechanism_is_named_in_the_error() {
     let home = Home::new();
-    for mechanism in ["GSSAPI", "DIGEST-MD5"] {
+    for mechanism in ["NTLM", "DIGEST-MD5"] {
         let property = format!("sasl.mechanism={mechanism}");
         let args = ["topic", "list", "-b", "x:1", "-X", "security.protocol=SASL_SSL", "-X", &property];
         let ran = home.run(&args);

@@ -96,7 +96,8 @@ fn unsupported_options_are_rejected() {
     insta::assert_snapshot!(kr(&["topic", "list", "-X", "security.protocol=SASL_SSL"]).page(), @r"
     [exit 2]
     [stderr]
-    error: sasl.mechanism is missing: security.protocol requires SASL, and Java's default mechanism GSSAPI is not supported
+    error: sasl.mechanism is missing: security.protocol requires SASL
+    hint: for Kerberos with the ticket of kinit, set sasl.mechanism=GSSAPI
     ");
 }
 

@@ -18,7 +18,9 @@ mod snapshots;
 mod tests;
 mod voters;
 
-pub use crate::container::{Container, ContainerCluster, StorageFormat, jaas_file, ready_lines};
+pub use crate::container::{
+    Container, ContainerCluster, StorageFormat, jaas_file, ready_lines, system_property,
+};
 pub use crate::copy::Transfer;
 pub use crate::error::InterchangeError;
 pub use crate::export::{ExportFormat, Exported, export};

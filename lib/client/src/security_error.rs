@@ -3,7 +3,7 @@
 use kr_text::duration::show_duration;
 
 /// Supported mechanisms, for error messages.
-const MECHANISMS: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM";
+const MECHANISMS: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI, OAUTHBEARER or AWS_MSK_IAM";
 
 /// Error in the security configuration or in one of its files.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -36,9 +36,9 @@ impl PrepareError {
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Mechanism { named } if named == "GSSAPI" => Some(
-                "Java uses GSSAPI if sasl.mechanism is not set; if the broker has a listener with SCRAM or OAUTHBEARER, use that",
-            ),
+            Self::Missing { wanted: "sasl.mechanism", .. } => {
+                Some("for Kerberos with the ticket of kinit, set sasl.mechanism=GSSAPI")
+            }
             _ => None,
         }
     }
@@ -175,6 +175,14 @@ pub enum SecurityError {
         /// Kind of the failure.
         kind: TokenFailure,
     },
+    /// No Kerberos ticket for the server is available.
+    #[error("Kerberos: {reason}")]
+    Kerberos {
+        /// Description of the failure.
+        reason: String,
+        /// Cause of the failure.
+        kind: KerberosFailure,
+    },
     /// No AWS credentials are available.
     #[error("{reason}")]
     AwsCredentials {
@@ -207,6 +215,72 @@ pub enum TokenFailure {
     NoToken,
 }
 
+/// Cause of a failure of Kerberos.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KerberosFailure {
+    /// The system has no GSSAPI library, or this program cannot load libraries.
+    NoLibrary,
+    /// The library can use only the default ticket cache.
+    NoStores,
+    /// `krb5.conf` is invalid, or lacks the realm.
+    Configuration,
+    /// The cache has no ticket for the client.
+    NoTicket,
+    /// The ticket has expired.
+    Expired,
+    /// The keytab cannot be read, or the KDC rejects its principal or key.
+    Keytab,
+    /// The KDC does not know the principal of the server.
+    UnknownService,
+    /// The KDC does not know the principal of the server, which was given as an IP address.
+    WrongHost,
+    /// The clocks of this machine and of the KDC differ too much.
+    ClockSkew,
+    /// No KDC responds.
+    KdcUnreachable,
+    /// The cause is none of the others.
+    Other,
+}
+
+impl KerberosFailure {
+    fn hint(self) -> &'static str {
+        match self {
+            Self::NoLibrary if cfg!(target_feature = "crt-static") => {
+                "this kr is linked statically and cannot load libraries: use a released program"
+            }
+            Self::NoLibrary => {
+                "install MIT Kerberos: libgssapi-krb5-2 on Debian and Ubuntu, krb5-libs on Red Hat"
+            }
+            Self::NoStores => {
+                "install MIT Kerberos (`brew install krb5` on macOS), or run kinit and use the default ticket cache"
+            }
+            Self::Configuration => {
+                "check default_realm and [realms] in /etc/krb5.conf, or set KRB5_CONFIG to the file for this cluster"
+            }
+            Self::NoTicket => "run `kinit PRINCIPAL`, or configure a keytab; `klist` shows the ticket cache",
+            Self::Expired => {
+                "run `kinit` again; for long runs, use a renewable ticket (`kinit -r 7d`) or a keytab"
+            }
+            Self::Keytab => {
+                "`klist -k KEYTAB` lists the principals of a keytab; its keys are invalid after a change of the password"
+            }
+            Self::UnknownService => {
+                "check sasl.kerberos.service.name, and use the host name that is in the broker's principal, not an alias"
+            }
+            Self::WrongHost => {
+                "use the host name that is in the server's principal; --address-map can lead it to another address"
+            }
+            Self::ClockSkew => {
+                "synchronise the clocks of this machine and the KDC; they may usually differ by 5 minutes"
+            }
+            Self::KdcUnreachable => {
+                "check the kdc of the realm in krb5.conf, and that this machine reaches it; tunnels of kr do not carry Kerberos"
+            }
+            Self::Other => "set KRB5_TRACE=/dev/stderr to see the steps of the Kerberos library",
+        }
+    }
+}
+
 fn listed(names: &[String]) -> String {
     if names.is_empty() { "nothing".to_owned() } else { names.join(", ") }
 }
@@ -227,6 +301,7 @@ impl SecurityError {
             | Self::AwsRegion
             | Self::TooSlow { step: "SASL", .. } => "authenticate with",
             Self::Token { .. } => "get an OAuth token for",
+            Self::Kerberos { .. } => "get a Kerberos ticket for",
             Self::AwsCredentials { .. } => "get AWS credentials for",
             Self::WantsTls { .. } => "communicate with",
             _ => "set up TLS with",
@@ -241,6 +316,7 @@ impl SecurityError {
                 | Self::ClosedDuringTls
                 | Self::Interrupted { .. }
                 | Self::Token { kind: TokenFailure::Unavailable, .. }
+                | Self::Kerberos { kind: KerberosFailure::KdcUnreachable, .. }
         )
     }
 
@@ -261,7 +337,7 @@ impl SecurityError {
                 | Self::AwsCredentials { .. }
                 | Self::AwsRegion
                 | Self::Token { kind: TokenFailure::Rejected | TokenFailure::NoToken, .. }
-        )
+        ) || matches!(self, Self::Kerberos { .. }) && !self.is_temporary()
     }
 
     /// Advice for the user.
@@ -301,6 +377,10 @@ impl SecurityError {
             Self::Denied { mechanism: "AWS_MSK_IAM", .. } => {
                 "check that the IAM policy allows kafka-cluster:Connect, that the credentials have not expired, and the clock of this machine"
             }
+            Self::Denied { mechanism: "GSSAPI", .. } => {
+                "check that the broker's keytab has the current key of this principal, and the clocks of both machines; the broker's log has the cause"
+            }
+            Self::Kerberos { kind, .. } => kind.hint(),
             Self::AwsCredentials { .. } => {
                 "set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; `aws sso login` renews a single sign-on"
             }

@@ -51,7 +51,7 @@ struct Broker {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct StepRow {
-    /// `dns`, `tcp`, `tls`, `sasl`, `api-versions`, `metadata` or `subjects`.
+    /// `dns`, `tcp`, `tls`, `ticket`, `service-ticket`, `sasl`, `api-versions`, `metadata` or `subjects`.
     step: String,
     ok: bool,
     took_ms: u64,

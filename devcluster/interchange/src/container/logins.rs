@@ -50,9 +50,15 @@ fn read(path: &Path) -> Result<String, InterchangeError> {
 
 /// Returns the path of the JAAS file in the options of a JVM, such as `$KAFKA_OPTS`.
 pub fn jaas_file(jvm_options: &str) -> Option<&Path> {
-    let mut options = jvm_options.split_whitespace().map(|option| option.trim_matches(['"', '\'']));
-    let path = options.rfind(|option| option.starts_with("-Djava.security.auth.login.config="))?;
-    Some(Path::new(path.split_once('=')?.1.trim_start_matches(['=', '"', '\''])))
+    system_property(jvm_options, "java.security.auth.login.config").map(Path::new)
+}
+
+/// Returns the value of `-DNAME=VALUE` in the options of a JVM.
+pub fn system_property<'a>(jvm_options: &'a str, name: &str) -> Option<&'a str> {
+    let options = jvm_options.split_whitespace().map(|option| option.trim_matches(['"', '\'']));
+    let value =
+        options.rev().find_map(|option| option.strip_prefix("-D")?.strip_prefix(name)?.strip_prefix('='))?;
+    Some(value.trim_start_matches(['=', '"', '\'']))
 }
 
 /// Gives each SASL listener without a JAAS property its entries from the JAAS file: from the section

@@ -16,7 +16,7 @@ use kr_kafka::properties::Properties;
 use kr_text::env_file::Variables;
 use kr_text::settings_file::SettingsFile;
 
-pub use self::logins::jaas_file;
+pub use self::logins::{jaas_file, system_property};
 pub use self::storage::StorageFormat;
 use crate::error::InterchangeError;
 use crate::settings::ForeignSettings;

@@ -54,7 +54,9 @@ use dial::NotConnected;
 use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
 
-pub use crate::security_error::{PrepareError, SecurityError};
+pub use crate::security_error::{KerberosFailure, PrepareError, SecurityError};
+pub use sasl::ClientMessage;
+pub use sasl::kerberos::{Kerberos, KerberosExchange};
 pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};

@@ -128,6 +128,10 @@ async fn begin(
         Mechanism::Scram(hash, credentials) => {
             Authentication::Scram(Box::new(Scram::new(*hash, credentials.clone(), Scram::fresh_nonce())))
         }
+        Mechanism::Gssapi(kerberos) => {
+            let wait = options.deadline.limit(options.request_timeout);
+            Authentication::Gssapi(Box::new(kerberos.begin(&address.host, wait).await?))
+        }
         Mechanism::MskIam(iam) => iam.begin(&address.host).await?,
         Mechanism::OauthBearer(source) => {
             // All connections share one token. If it is being requested, the others wait for it.
@@ -164,10 +168,7 @@ impl Handshake<'_> {
         let mut received = Bytes::new();
         let mut lifetime_ms = 0;
         for _ in 0..MAX_STEPS {
-            let refused = match &exchange {
-                Authentication::OauthBearer(oauth) => oauth.refused().map(str::to_owned),
-                _ => None,
-            };
+            let refused = exchange.detail();
             match exchange.next(&received).await.map_err(|source| self.failed(source))? {
                 ClientMessage::Done => {
                     let expires = u64::try_from(lifetime_ms).ok().filter(|millis| *millis > 0);
@@ -236,7 +237,7 @@ impl Handshake<'_> {
         decode::<SaslAuthenticateRequest>(self.address, version, body)
     }
 
-    /// Converts a failed authentication to an error. `before` is the error about the token from the previous response.
+    /// Converts a failed authentication to an error. `before` is the detail that the mechanism knows.
     fn check_authentication(
         &self,
         mechanism: &'static str,

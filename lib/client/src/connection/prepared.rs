@@ -4,6 +4,7 @@
 use tokio::sync::Mutex;
 
 use super::sasl::Mechanism;
+use super::sasl::kerberos::Kerberos;
 use super::sasl::oauth::Token;
 use super::tls::Tls;
 use crate::options::{Options, OptionsError, Security};
@@ -27,6 +28,14 @@ impl Options {
     pub fn prepare_security(&self) -> Result<(), OptionsError> {
         prepared(&self.security)?;
         Ok(())
+    }
+
+    /// Returns the Kerberos identity if the mechanism is GSSAPI.
+    pub fn kerberos(&self) -> Option<&Kerberos> {
+        match &prepared(&self.security).ok()?.mechanism {
+            Some(Mechanism::Gssapi(kerberos)) => Some(kerberos),
+            _ => None,
+        }
     }
 }
 

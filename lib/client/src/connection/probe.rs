@@ -1,5 +1,5 @@
-//! Tests the connection to a single broker step by step: DNS, TCP, TLS, SASL, ApiVersions, Metadata. `kr doctor` shows
-//! the result.
+//! Tests the connection to a single broker step by step: DNS, TCP, TLS, Kerberos, SASL, ApiVersions, Metadata.
+//! `kr context doctor` shows the result.
 //!
 //! The steps are the same as for every connection. Nothing is changed.
 
@@ -31,6 +31,10 @@ kr_text::named_enum! {
         Tcp = "tcp",
         /// Perform the TLS handshake.
         Tls = "tls",
+        /// Get the client's Kerberos ticket.
+        Ticket = "ticket",
+        /// Get a Kerberos ticket for the broker.
+        ServiceTicket = "service-ticket",
         /// Authenticate with SASL.
         Sasl = "sasl",
         /// Request the supported API versions.
@@ -129,10 +133,20 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
         Stream::Plain(stream)
     };
 
+    if let Some(kerberos) = options.kerberos() {
+        let failed = |source| Error::Security { address: address.clone(), source };
+        let began = Instant::now();
+        let ticket = kerberos.describe_ticket(options.request_timeout).await;
+        probe.note(Step::Ticket, began, ticket.map_err(failed), String::clone)?;
+        let began = Instant::now();
+        let begun = kerberos.begin(&address.host, options.request_timeout).await;
+        probe.note(Step::ServiceTicket, began, begun.map_err(failed), |begun| begun.server().to_owned())?;
+    }
+
     let began = Instant::now();
     let authenticated = opening::authenticate(&mut stream, address, options).await;
     let authenticated = if options.security.protocol().is_sasl() {
-        let mechanism = options.security.sasl().mechanism.clone().unwrap_or_default();
+        let mechanism = options.security.sasl().mechanism_name().unwrap_or_default();
         probe.note(Step::Sasl, began, authenticated, |_| format!("authenticated by {mechanism}"))?
     } else {
         None

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hyper::body::Bytes;
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use hyper::header::{ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, HeaderValue};
 use hyper::{Request, StatusCode, Uri};
 use serde::Deserialize;
 use serde_json::Value;
@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use super::http::{self, HttpError};
 use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
+use super::sasl::strimzi::StrimziClient;
 use super::tls::Tls;
 use crate::options::Tunnel;
 use crate::options::secret::{HIDDEN, Secret};
@@ -28,6 +29,9 @@ const LIMIT: Duration = Duration::from_secs(10);
 
 /// Maximum size of a response in bytes.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
+
+/// Type of an assertion that replaces the client secret.
+pub(super) const JWT_ASSERTION: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
 /// Token endpoint and the identity to use.
 #[derive(Clone, Debug)]
@@ -51,7 +55,7 @@ pub enum OauthClient {
         id: String,
         /// Client secret.
         secret: Secret,
-        /// True if id and secret are URL-encoded as required by RFC 6749. Kafka's clients do not do this by default.
+        /// True if id, secret and scope are URL-encoded (RFC 6749). By default, Kafka's clients send them unchanged.
         is_encoded: bool,
     },
     /// Client id with an assertion instead of the secret.
@@ -63,6 +67,56 @@ pub enum OauthClient {
     },
     /// Assertion that is exchanged for a token.
     Grant(Assertion),
+    /// Client with Strimzi's options.
+    Strimzi(StrimziClient),
+}
+
+/// Content of a request for a token.
+#[derive(Default)]
+pub(super) struct TokenRequest {
+    /// `NAME=VALUE` as they are sent.
+    fields: Vec<String>,
+    /// `ID:SECRET` for basic authentication.
+    login: Option<String>,
+    /// Values that errors must not show.
+    secrets: Vec<String>,
+    /// True to send no header `Accept`.
+    pub(super) omits_accept: bool,
+}
+
+impl TokenRequest {
+    /// Adds a field of the form.
+    pub(super) fn add(&mut self, name: &str, value: &str) {
+        self.fields.push(format!("{name}={}", form(value)));
+    }
+
+    /// Adds a field with a secret.
+    pub(super) fn add_secret(&mut self, name: &str, value: &str) {
+        self.add(name, value);
+        self.secrets.extend([value.to_owned(), form(value)]);
+    }
+
+    /// Adds basic authentication.
+    pub(super) fn log_in(&mut self, id: &str, secret: &str, encode: fn(&str) -> String) {
+        self.login = Some(format!("{}:{}", encode(id), encode(secret)));
+        self.secrets.extend([secret.to_owned(), encode(secret)]);
+    }
+
+    fn to_http(&self, url: &Uri) -> Result<Request<Bytes>, String> {
+        let mut request = Request::post(url.clone())
+            .header(CACHE_CONTROL, "no-cache")
+            .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+        if !self.omits_accept {
+            request = request.header(ACCEPT, "application/json");
+        }
+        if let Some(login) = &self.login {
+            let mut value = HeaderValue::try_from(format!("Basic {}", STANDARD.encode(login)))
+                .map_err(|_| "cannot encode the client id and secret".to_owned())?;
+            value.set_sensitive(true);
+            request = request.header(AUTHORIZATION, value);
+        }
+        request.body(Bytes::from(self.fields.join("&"))).map_err(|error| error.to_string())
+    }
 }
 
 /// Reason why there is no token.
@@ -114,7 +168,9 @@ pub async fn request_token(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token
 }
 
 async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
-    let sent = http::send(request(endpoint).await?, endpoint.tls.as_ref(), tunnel, MAX_ANSWER_BYTES).await;
+    let request = request(endpoint).await?;
+    let sent =
+        http::send(request.to_http(&endpoint.url)?, endpoint.tls.as_ref(), tunnel, MAX_ANSWER_BYTES).await;
     let response = sent.map_err(|error| match error {
         HttpError::Tls(error) => TokenError {
             kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
@@ -128,8 +184,8 @@ async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, Tok
     }
     let mut reason = refusal(status, &body);
     // Some servers repeat the request in their error.
-    if let OauthClient::Secret { secret, .. } = &endpoint.client {
-        reason = reason.replace(secret.expose(), HIDDEN);
+    for secret in request.secrets.iter().filter(|secret| !secret.is_empty()) {
+        reason = reason.replace(secret, HIDDEN);
     }
     Err(TokenError {
         kind: if http::is_temporary(status) { TokenFailure::Unavailable } else { TokenFailure::Rejected },
@@ -137,41 +193,46 @@ async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, Tok
     })
 }
 
-async fn request(endpoint: &Endpoint) -> Result<Request<Bytes>, String> {
-    const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
-    const ASSERTED_BY_JWT: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
-    let mut fields = vec![("grant_type", "client_credentials".to_owned())];
-    let mut credentials = None;
+/// Creates the request that Java's client sends.
+pub(super) async fn request(endpoint: &Endpoint) -> Result<TokenRequest, String> {
+    let mut request = TokenRequest::default();
+    let mut encode: fn(&str) -> String = form;
     match &endpoint.client {
         OauthClient::Secret { id, secret, is_encoded } => {
-            let part = |text: &str| if *is_encoded { form(text) } else { text.to_owned() };
-            let who = format!("{}:{}", part(id), part(secret.expose()));
-            let mut value = HeaderValue::try_from(format!("Basic {}", STANDARD.encode(who)))
-                .map_err(|_| "cannot encode the client id and secret".to_owned())?;
-            value.set_sensitive(true);
-            credentials = Some(value);
+            if !is_encoded {
+                encode = str::to_owned;
+            }
+            request.add("grant_type", "client_credentials");
+            request.log_in(id, secret.expose().trim(), encode);
         }
         OauthClient::Asserted { id, assertion } => {
-            fields.push(("client_assertion_type", ASSERTED_BY_JWT.to_owned()));
-            fields.push(("client_assertion", assertion.text().await?));
-            fields.extend(id.clone().map(|id| ("client_id", id)));
+            request.add("client_assertion_type", JWT_ASSERTION);
+            request.add_secret("client_assertion", &assertion.text().await?);
+            request.add("grant_type", "client_credentials");
+            if let Some(id) = id {
+                request.add("client_id", id);
+            }
         }
         OauthClient::Grant(assertion) => {
-            fields = vec![("grant_type", JWT_BEARER.to_owned()), ("assertion", assertion.text().await?)];
+            request.add("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer");
+            request.add_secret("assertion", &assertion.text().await?);
         }
+        OauthClient::Strimzi(client) => return client.request().await,
     }
-    fields.extend(endpoint.scope.clone().map(|scope| ("scope", scope)));
-    let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={}", form(value))).collect();
-    let request = Request::post(endpoint.url.clone())
-        .header(ACCEPT, "application/json")
-        .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-    let request =
-        credentials.into_iter().fold(request, |request, value| request.header(AUTHORIZATION, value));
-    request.body(Bytes::from(fields.join("&"))).map_err(|error| error.to_string())
+    request.fields.extend(endpoint.scope.as_deref().map(|scope| format!("scope={}", encode(scope))));
+    Ok(request)
+}
+
+#[cfg(test)]
+impl TokenRequest {
+    /// Returns the login and the body.
+    pub(super) fn describe(&self) -> String {
+        format!("{} {}", self.login.as_deref().unwrap_or("-"), self.fields.join("&"))
+    }
 }
 
 /// Encodes a value of `application/x-www-form-urlencoded`.
-fn form(text: &str) -> String {
+pub(super) fn form(text: &str) -> String {
     let encode = |byte: u8| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'*' => char::from(byte).to_string(),
         b' ' => "+".to_owned(),

@@ -4,7 +4,7 @@ use super::jaas::{self, JaasEntry};
 use super::properties::find;
 use super::security::SaslOptions;
 use super::value::{InvalidValue, filled, hidden};
-use super::{Options, aws};
+use super::{Options, aws, kerberos, strimzi};
 
 /// Options that PLAIN and SCRAM use.
 const PASSWORD_OPTIONS: [&str; 3] = ["username", "password", "tokenauth"];
@@ -12,9 +12,11 @@ const PASSWORD_OPTIONS: [&str; 3] = ["username", "password", "tokenauth"];
 /// Options that OAUTHBEARER uses, in addition to extensions and TLS settings.
 const OAUTH_OPTIONS: [&str; 4] = ["clientId", "clientSecret", "scope", "unsecuredLoginStringClaim_sub"];
 
-/// Sets the options of a login module, and records those that are not supported.
+/// Sets the options of a login module, and records those that are not supported. `line` may also be a JAAS file with
+/// the section `KafkaClient`.
 pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValue> {
-    let entry = jaas::parse(line).map_err(InvalidValue::Refused)?;
+    let of_file = |why| jaas::parse(&jaas::section(line, "KafkaClient").ok_or(why)?);
+    let entry = jaas::parse(line).or_else(of_file).map_err(InvalidValue::Refused)?;
     let sasl = options.security.sasl_mut();
     let is_used: fn(&str) -> bool = match entry.module.as_str() {
         "PlainLoginModule" | "ScramLoginModule" => {
@@ -30,8 +32,12 @@ pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValu
             sasl.aws.set_login(&entry);
             |name| {
                 let is_listed = OAUTH_OPTIONS.contains(&name) || aws::LOGIN_OPTIONS.contains(&name);
-                is_listed || name.starts_with("extension_") || is_tls_option(name)
+                is_listed || strimzi::is_known(name) || name.starts_with("extension_") || is_tls_option(name)
             }
+        }
+        "Krb5LoginModule" => {
+            sasl.kerberos.set_login(&entry).map_err(InvalidValue::Refused)?;
+            |name| kerberos::LOGIN_OPTIONS.contains(&name)
         }
         "IAMLoginModule" => {
             sasl.aws.set_login(&entry);
@@ -53,11 +59,14 @@ fn is_tls_option(name: &str) -> bool {
 
 fn apply_oauth(sasl: &mut SaslOptions, entry: &JaasEntry) -> Result<(), InvalidValue> {
     let oauth = &mut sasl.oauth;
-    let text = |name: &str| entry.option(name).and_then(filled);
-    oauth.client_id = text("clientId").or(oauth.client_id.take());
-    oauth.client_secret = entry.option("clientSecret").and_then(hidden).or(oauth.client_secret.take());
-    oauth.scope = text("scope").or(oauth.scope.take());
-    oauth.unsecured_subject = text("unsecuredLoginStringClaim_sub");
+    // As in Java, the properties take precedence over these options, whatever their order.
+    let option = |name: &'static str| entry.option(name).filter(|_| !oauth.replaced_options.contains(&name));
+    let (id, secret, scope) = (option("clientId"), option("clientSecret"), option("scope"));
+    oauth.client_id = id.and_then(filled).or(oauth.client_id.take());
+    oauth.client_secret = secret.and_then(hidden).or(oauth.client_secret.take());
+    oauth.scope = scope.and_then(filled).or(oauth.scope.take());
+    oauth.unsecured_subject = entry.option("unsecuredLoginStringClaim_sub").and_then(filled);
+    oauth.strimzi = strimzi::StrimziOptions::of(entry);
     oauth.extensions.extend(extensions(&entry.options));
     // As in Java, TLS settings among the options apply to the token endpoint, not to the brokers.
     let mut endpoint = Options::default();
@@ -102,14 +111,23 @@ mod tests {
     }
 
     #[test]
+    fn login_may_be_the_client_section_of_a_jaas_file() {
+        let file = "KafkaServer { X required; };\r\nKafkaClient {\r\n a.Krb5LoginModule required\r\n\
+            useTicketCache=true serviceName=\"broker\"; };";
+        let sasl = sasl(file);
+        assert_eq!((sasl.mechanism_name(), sasl.kerberos.service_name()), (Some("GSSAPI"), "broker"));
+        assert_eq!(sasl.unsupported, [""; 0]);
+    }
+
+    #[test]
     fn unsupported_modules_and_options_are_recorded_without_values() {
         assert_eq!(
             sasl("x.VaultLoginModule required a=b;").unsupported,
             ["the login module VaultLoginModule"]
         );
         assert_eq!(
-            sasl("OAuthBearerLoginModule required oauth.client.secret=geheim;").unsupported,
-            ["the option oauth.client.secret of sasl.jaas.config"]
+            sasl("OAuthBearerLoginModule required vault.secret=geheim;").unsupported,
+            ["the option vault.secret of sasl.jaas.config"]
         );
     }
 }

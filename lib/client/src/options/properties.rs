@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use kr_kafka::listener::SecurityProtocol;
 
-use super::security::{Algorithm, Material, MaterialLocation};
+use super::security::{Algorithm, LoginHandler, Material, MaterialLocation};
 use super::value::{InvalidValue, filled, hidden};
-use super::{Options, OptionsError, aws, login_module, secret, tunnel};
+use super::{Options, OptionsError, aws, kerberos, login_module, secret, strimzi, tunnel};
 
 /// Known client property.
 #[derive(Debug)]
@@ -168,7 +168,7 @@ const TABLE: &[Property] = &[
     row("ssl.crl.location", &[], "not supported: certificate revocation lists", |_, _, v| refuse_if_set(v, "certificate revocation lists are not supported")),
     row("ssl.engine.factory.class", &[], "not supported: TLS is built in", |_, _, v| refuse_if_set(v, "TLS is built in and cannot be replaced by a class")),
 
-    row("sasl.mechanism", &["sasl.mechanisms"], "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", |o, _, v| {
+    row("sasl.mechanism", &["sasl.mechanisms"], "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI, OAUTHBEARER or AWS_MSK_IAM", |o, _, v| {
         o.security.sasl_mut().mechanism = filled(v).map(|name| name.to_ascii_uppercase());
         Ok(())
     }),
@@ -176,10 +176,10 @@ const TABLE: &[Property] = &[
     row("sasl.username", &[], "user of PLAIN and SCRAM", |o, _, v| { o.security.sasl_mut().username = filled(v); Ok(()) }),
     row("sasl.password", &[], "password of PLAIN and SCRAM", |o, _, v| { o.security.sasl_mut().password = hidden(v); Ok(()) }).secret(),
     row("sasl.oauthbearer.token.endpoint.url", &[], "URL of the token endpoint: https:, http:, or file: with a token", |o, _, v| { o.security.sasl_mut().oauth.endpoint = filled(v); Ok(()) }),
-    row("sasl.oauthbearer.client.credentials.client.id", &["sasl.oauthbearer.client.id"], "client id for the token endpoint", |o, _, v| { o.security.sasl_mut().oauth.client_id = filled(v); Ok(()) }),
-    row("sasl.oauthbearer.client.credentials.client.secret", &["sasl.oauthbearer.client.secret"], "client secret for the token endpoint", |o, _, v| { o.security.sasl_mut().oauth.client_secret = hidden(v); Ok(()) }).secret(),
-    row("sasl.oauthbearer.scope", &[], "scope of the token", |o, _, v| { o.security.sasl_mut().oauth.scope = filled(v); Ok(()) }),
-    row("sasl.oauthbearer.header.urlencode", &[], "URL-encode the client id and secret", |o, _, v| boolean(&mut o.security.sasl_mut().oauth.encode_credentials, v)),
+    row("sasl.oauthbearer.client.credentials.client.id", &["sasl.oauthbearer.client.id"], "client id for the token endpoint", |o, _, v| { o.security.sasl_mut().oauth.replacing("clientId").client_id = filled(v); Ok(()) }),
+    row("sasl.oauthbearer.client.credentials.client.secret", &["sasl.oauthbearer.client.secret"], "client secret for the token endpoint", |o, _, v| { o.security.sasl_mut().oauth.replacing("clientSecret").client_secret = hidden(v); Ok(()) }).secret(),
+    row("sasl.oauthbearer.scope", &[], "scope of the token", |o, _, v| { o.security.sasl_mut().oauth.replacing("scope").scope = filled(v); Ok(()) }),
+    row("sasl.oauthbearer.header.urlencode", &[], "URL-encode the client id, the secret and the scope", |o, _, v| boolean(&mut o.security.sasl_mut().oauth.encode_credentials, v)),
     row("sasl.oauthbearer.extensions", &[], "KEY=VALUE pairs, separated by commas, sent with the token", |o, _, v| {
         o.security.sasl_mut().oauth.extensions = pairs(v, ',').ok_or(InvalidValue::Wanted("KEY=VALUE pairs, separated by commas"))?;
         Ok(())
@@ -201,22 +201,26 @@ const TABLE: &[Property] = &[
     row("sasl.oauthbearer.assertion.claim.jti.include", &[], "add an id to each assertion", |o, _, v| boolean(&mut o.security.sasl_mut().oauth.assertion.has_id, v)),
     row("sasl.oauthbearer.token", &[], "the token itself (only in kr)", |o, _, v| { o.security.sasl_mut().oauth.token = hidden(v); Ok(()) }).secret(),
     row("sasl.oauthbearer.token.command", &[], "command that prints the token (only in kr)", |o, _, v| { o.security.sasl_mut().oauth.command = filled(v); Ok(()) }),
-    row("sasl.oauthbearer.method", &[], "default or oidc (librdkafka); detected from the other properties", |_, _, v| match v.trim() {
-        "" | "default" | "oidc" => Ok(()),
-        _ => Err(InvalidValue::Wanted("default or oidc")),
+    row("sasl.oauthbearer.method", &[], "default or oidc (librdkafka); detected from the other properties", |o, _, v| {
+        match v.trim() {
+            "" | "default" => {}
+            "oidc" => o.security.sasl_mut().oauth.handler = LoginHandler::Kafka,
+            _ => return Err(InvalidValue::Wanted("default or oidc")),
+        }
+        Ok(())
     }),
     row("https.ca.location", &[], "file of certificate authorities for the token endpoint", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = file(n, v); Ok(()) }).path(),
     row("https.ca.pem", &[], "certificate authorities for the token endpoint as PEM", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = pem(n, v); Ok(()) }),
     row("sasl.oauthbearer.config", &[], "principal=NAME and extension_KEY=VALUE of an unsecured token (librdkafka)", |o, _, v| { unsecured_token(o, v); Ok(()) }),
-    row("sasl.login.callback.handler.class", &[], "only the classes of Kafka and of Amazon MSK", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.login.callback.handler.class", &[], "only the classes of Kafka, Strimzi and Amazon MSK", |o, n, v| { class(o, n, v); Ok(()) }),
     row("sasl.client.callback.handler.class", &[], "only the classes of Kafka and of Amazon MSK", |o, n, v| { class(o, n, v); Ok(()) }),
     row("sasl.login.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.kerberos.service.name", &[], "first part of the brokers' Kerberos principals; the default is kafka", |o, _, v| { o.security.sasl_mut().kerberos.service = filled(v); Ok(()) }),
+    row("sasl.kerberos.principal", &[], "Kerberos principal of this client", |o, _, v| { o.security.sasl_mut().kerberos.principal = filled(v); Ok(()) }),
+    row("sasl.kerberos.keytab", &[], "keytab of this client; without it, the ticket of kinit is used", |o, _, v| { o.security.sasl_mut().kerberos.keytab = path(kerberos::without_file_scheme(v.trim())); Ok(()) }).path(),
+    row("sasl.kerberos.kinit.cmd", &[], "never run: tickets come from the keytab, or are renewed with kinit -R", |o, _, v| { o.security.sasl_mut().kerberos.has_kinit_arguments = v.trim().contains(' '); Ok(()) }),
 
     nothing("enable.sasl.oauthbearer.unsecure.jwt", "no effect"),
-    nothing("sasl.kerberos.service.name", "no effect: GSSAPI is not supported"),
-    nothing("sasl.kerberos.keytab", "no effect: GSSAPI is not supported"),
-    nothing("sasl.kerberos.principal", "no effect: GSSAPI is not supported"),
-    nothing("sasl.kerberos.kinit.cmd", "no effect: GSSAPI is not supported"),
     nothing("ssl.provider", "no effect"),
     nothing("ssl.providers", "no effect"),
     nothing("ssl.keymanager.algorithm", "no effect"),
@@ -225,9 +229,9 @@ const TABLE: &[Property] = &[
     nothing("security.providers", "no effect"),
     row("bootstrap.controllers", &[], "not supported: use --bootstrap-controller", |_, _, v| refuse_if_set(v, "use --bootstrap-controller")),
     row("config.providers", &[], "names of providers of variables such as ${file:PATH:KEY}, which the caller replaces", |_, _, _| Ok(())),
-    nothing("sasl.kerberos.min.time.before.relogin", "no effect: GSSAPI is not supported"),
-    nothing("sasl.kerberos.ticket.renew.jitter", "no effect: GSSAPI is not supported"),
-    nothing("sasl.kerberos.ticket.renew.window.factor", "no effect: GSSAPI is not supported"),
+    nothing("sasl.kerberos.min.time.before.relogin", "no effect"),
+    nothing("sasl.kerberos.ticket.renew.jitter", "no effect"),
+    nothing("sasl.kerberos.ticket.renew.window.factor", "no effect: tickets are renewed after half of their lifetime"),
     nothing("sasl.login.connect.timeout.ms", "no effect: the timeout is 10 s"),
     nothing("sasl.login.read.timeout.ms", "no effect: the timeout is 10 s"),
     nothing("sasl.login.refresh.buffer.seconds", "no effect"),
@@ -356,8 +360,13 @@ fn class(options: &mut Options, property: &str, value: &str) {
     let signs_tokens = of_msk == Some(".IAMOAuthBearerLoginCallbackHandler");
     if property == "sasl.login.callback.handler.class" {
         sasl.aws.signs_tokens = signs_tokens;
+        sasl.oauth.handler = match class {
+            strimzi::HANDLER => LoginHandler::Strimzi,
+            _ if class.is_empty() || class.ends_with("UnsecuredLoginCallbackHandler") => LoginHandler::Unset,
+            _ => LoginHandler::Kafka,
+        };
     }
-    let is_known = signs_tokens || of_msk == Some(".IAMClientCallbackHandler");
+    let is_known = signs_tokens || class == strimzi::HANDLER || of_msk == Some(".IAMClientCallbackHandler");
     if !is_known && !class.is_empty() && !class.starts_with("org.apache.kafka.") {
         sasl.unsupported.push(format!("the class {class} of {property}"));
     }

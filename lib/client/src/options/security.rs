@@ -10,6 +10,8 @@ use kr_kafka::listener::SecurityProtocol;
 
 use super::Secret;
 use super::aws::AwsOptions;
+use super::kerberos::{self, KerberosOptions};
+use super::strimzi::StrimziOptions;
 
 pub use super::tls::{Material, MaterialLocation, TlsOptions};
 
@@ -28,8 +30,30 @@ pub struct SaslOptions {
     pub oauth: OauthOptions,
     /// Options for IAM authentication with Amazon MSK.
     pub aws: AwsOptions,
+    /// Options for GSSAPI.
+    pub kerberos: KerberosOptions,
     /// Descriptions of the classes and JAAS options that are set but not supported.
     pub unsupported: Vec<String>,
+}
+
+impl SaslOptions {
+    /// Returns `sasl.mechanism`. Its default is GSSAPI, as in other clients, but only with some setting for Kerberos.
+    pub fn mechanism_name(&self) -> Option<&str> {
+        let has_kerberos = self.kerberos != KerberosOptions::default() && self.username.is_none();
+        self.mechanism.as_deref().or(has_kerberos.then_some(kerberos::MECHANISM))
+    }
+}
+
+/// Java class that gets the tokens of OAUTHBEARER (`sasl.login.callback.handler.class`).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LoginHandler {
+    /// None is set, or the one for unsecured tokens.
+    #[default]
+    Unset,
+    /// Kafka's class for token endpoints, or librdkafka's method `oidc`.
+    Kafka,
+    /// Strimzi's class.
+    Strimzi,
 }
 
 /// Properties of SASL OAUTHBEARER (KIP-255, KIP-768).
@@ -41,7 +65,7 @@ pub struct OauthOptions {
     pub client_id: Option<String>,
     /// Client secret for the endpoint.
     pub client_secret: Option<Secret>,
-    /// `sasl.oauthbearer.header.urlencode`: true to URL-encode id and secret as required by RFC 6749.
+    /// `sasl.oauthbearer.header.urlencode`: true to URL-encode id, secret and scope as required by RFC 6749.
     pub encode_credentials: bool,
     /// Scope of the token.
     pub scope: Option<String>,
@@ -57,6 +81,28 @@ pub struct OauthOptions {
     pub extensions: Vec<(String, String)>,
     /// TLS settings for the endpoint: `https.ca.*`, and `ssl.*` in `sasl.jaas.config`.
     pub endpoint_tls: TlsOptions,
+    /// Class that decides which of the options apply.
+    pub handler: LoginHandler,
+    /// Options of Strimzi's client.
+    pub strimzi: StrimziOptions,
+    /// Options of the login module that do not apply, because their properties are set.
+    pub replaced_options: Vec<&'static str>,
+}
+
+impl OauthOptions {
+    /// Returns true if the token comes from Strimzi's options.
+    pub fn uses_strimzi(&self) -> bool {
+        let is_only_source = self.endpoint.is_none() && self.strimzi.entries().next().is_some();
+        (self.handler == LoginHandler::Strimzi || is_only_source)
+            && self.token.is_none()
+            && self.command.is_none()
+    }
+
+    /// Returns these options for setting a property that replaces this option of the login module.
+    pub(super) fn replacing(&mut self, option: &'static str) -> &mut Self {
+        self.replaced_options.push(option);
+        self
+    }
 }
 
 kr_text::named_enum! {

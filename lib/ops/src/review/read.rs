@@ -279,7 +279,12 @@ pub fn caller(client: &Client) -> Caller {
         }
         _ => {
             let names = sasl.oauth.client_id.iter().chain(&sasl.oauth.unsecured_subject);
-            caller.likely_principals = names.map(|name| as_principal(name)).collect();
+            // Kafka's default rule keeps the first part of a Kerberos principal.
+            let kerberos =
+                client.options().kerberos().and_then(|own| own.principal()?.split(['/', '@']).next());
+            let names =
+                names.map(String::as_str).chain(sasl.oauth.strimzi.get("oauth.client.id")).chain(kerberos);
+            caller.likely_principals = names.map(as_principal).collect();
         }
     }
     caller

@@ -67,7 +67,10 @@ impl Assertion {
         header.insert("alg".to_owned(), options.algorithm.name().into());
         let named = [("iss", &options.issuer), ("sub", &options.subject), ("aud", &options.audience)];
         for (name, value) in named {
-            claims.extend(value.as_ref().map(|value| (name.to_owned(), value.as_str().into())));
+            // As in Java, the template takes precedence.
+            if let Some(value) = value {
+                claims.entry(name).or_insert_with(|| value.as_str().into());
+            }
         }
         Ok(Some(Self::Signed(Arc::new(Signer {
             key: read_key(key, options)?,
@@ -190,7 +193,7 @@ mod tests {
     async fn assertion_carries_claims_of_properties_and_template_under_a_valid_signature() {
         let pair = KeyPair::generate().unwrap();
         let key = file(&pair.serialize_pem());
-        let template = file(r#"{"header":{"kid":"k1"},"payload":{"role":"reader","aud":"old"}}"#);
+        let template = file(r#"{"header":{"kid":"k1"},"payload":{"role":"reader","aud":"of-template"}}"#);
         let options = AssertionOptions {
             key: Some(key.path().to_owned()),
             template: Some(template.path().to_owned()),
@@ -207,7 +210,7 @@ mod tests {
         let claims = decoded(claims);
         assert_eq!(
             (&claims["iss"], &claims["aud"], &claims["role"]),
-            (&"me".into(), &"https://idp".into(), &"reader".into())
+            (&"me".into(), &"of-template".into(), &"reader".into())
         );
         let times = ["nbf", "iat", "exp"].map(|name| claims[name].as_u64().unwrap());
         assert_eq!((times[1] - times[0], times[2] - times[1]), (60, 300));

@@ -1,20 +1,24 @@
 //! SASL authentication: credentials and message exchange of each mechanism.
 //!
 //! A mechanism does no I/O: it receives the broker's message and returns the next one. [`super::opening`] sends and
-//! receives the frames. GSSAPI is not supported.
+//! receives the frames.
 
 pub mod assertion;
 pub mod aws;
 mod exchange;
+pub mod kerberos;
 pub mod oauth;
 pub mod scram;
+pub mod strimzi;
 
 use std::sync::Arc;
 
+use crate::options::kerberos::MECHANISM as GSSAPI;
 use crate::options::security::SaslOptions;
 use crate::security_error::{PrepareError, SecurityError};
 use aws::MskIam;
 pub use exchange::{ClientMessage, Credentials};
+use kerberos::{Kerberos, KerberosExchange};
 use kr_kafka::sasl;
 use kr_kafka::scram::Hash;
 use oauth::TokenSource;
@@ -27,6 +31,8 @@ pub enum Mechanism {
     Plain(Credentials),
     /// RFC 5802 and RFC 7677.
     Scram(Hash, Credentials),
+    /// RFC 4752.
+    Gssapi(Kerberos),
     /// RFC 7628.
     OauthBearer(Arc<TokenSource>),
     /// IAM of Amazon MSK, as `AWS_MSK_IAM` or OAUTHBEARER.
@@ -36,16 +42,16 @@ pub enum Mechanism {
 impl Mechanism {
     /// Creates the mechanism that the properties select, with its credentials.
     pub fn of(options: &SaslOptions) -> Result<Self, PrepareError> {
-        let Some(named) = &options.mechanism else {
-            // GSSAPI is Java's default. Without this error, it would look like a wrong password.
+        let Some(named) = options.mechanism_name() else {
             return Err(PrepareError::Missing {
                 wanted: "sasl.mechanism",
-                reason: "security.protocol requires SASL, and Java's default mechanism GSSAPI is not supported",
+                reason: "security.protocol requires SASL",
             });
         };
         match sasl::Mechanism::named(named) {
             Some(sasl::Mechanism::Plain) => Ok(Self::Plain(credentials(options)?)),
             Some(sasl::Mechanism::Scram(hash)) => Ok(Self::Scram(hash, credentials(options)?)),
+            None if named.eq_ignore_ascii_case(GSSAPI) => Ok(Self::Gssapi(Kerberos::new(&options.kerberos)?)),
             None if named.eq_ignore_ascii_case("AWS_MSK_IAM") => {
                 Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, false))))
             }
@@ -55,7 +61,7 @@ impl Mechanism {
             Some(sasl::Mechanism::OauthBearer) => {
                 Ok(Self::OauthBearer(Arc::new(TokenSource::of(&options.oauth)?)))
             }
-            None => Err(PrepareError::Mechanism { named: named.clone() }),
+            None => Err(PrepareError::Mechanism { named: named.to_owned() }),
         }
     }
 
@@ -65,6 +71,7 @@ impl Mechanism {
             Self::Plain(_) => sasl::Mechanism::Plain.name(),
             Self::Scram(hash, _) => hash.mechanism().name(),
             Self::OauthBearer(_) => sasl::Mechanism::OauthBearer.name(),
+            Self::Gssapi(_) => GSSAPI,
             Self::MskIam(iam) => iam.name(),
         }
     }
@@ -85,6 +92,8 @@ pub enum Authentication {
     Single(Option<Vec<u8>>),
     /// Three messages.
     Scram(Box<Scram>),
+    /// Three messages.
+    Gssapi(Box<KerberosExchange>),
     /// One message, and a second one if the broker rejects the token.
     OauthBearer(oauth::Exchange),
 }
@@ -95,7 +104,17 @@ impl Authentication {
         match self {
             Self::Single(message) => Ok(message.take().map_or(ClientMessage::Done, ClientMessage::Send)),
             Self::Scram(scram) => scram.next(received).await,
+            Self::Gssapi(exchange) => exchange.respond(received),
             Self::OauthBearer(exchange) => exchange.next(received),
+        }
+    }
+
+    /// Returns what the client can add to the broker's message if that rejects the login.
+    pub fn detail(&self) -> Option<String> {
+        match self {
+            Self::OauthBearer(exchange) => exchange.refused().map(str::to_owned),
+            Self::Gssapi(exchange) => Some(format!("the ticket is for {}", exchange.server())),
+            Self::Single(_) | Self::Scram(_) => None,
         }
     }
 }
@@ -116,13 +135,19 @@ mod tests {
 
     #[test]
     fn unsupported_and_missing_mechanisms_are_rejected() {
-        for named in ["GSSAPI", "DIGEST-MD5"] {
-            let error = Mechanism::of(&options(Some(named))).unwrap_err();
-            let start = format!("sasl.mechanism {named} is not supported; use PLAIN, SCRAM-SHA-256");
-            assert!(error.to_string().starts_with(&start), "{error}");
-        }
+        let error = Mechanism::of(&options(Some("DIGEST-MD5"))).unwrap_err().to_string();
+        assert!(error.starts_with("sasl.mechanism DIGEST-MD5 is not supported; use PLAIN, SCRAM"), "{error}");
         let error = Mechanism::of(&options(None)).unwrap_err().to_string();
         assert!(error.starts_with("sasl.mechanism is missing"), "{error}");
+    }
+
+    #[test]
+    fn gssapi_is_the_default_with_a_service_name_and_without_a_user() {
+        let mut options = options(None);
+        options.kerberos.service = Some("kafka".to_owned());
+        assert_eq!(Mechanism::of(&options).unwrap().name(), "GSSAPI");
+        options.username = Some("x".to_owned());
+        assert!(Mechanism::of(&options).is_err());
     }
 
     #[test]

@@ -13,12 +13,14 @@ use serde::Deserialize;
 
 use super::assertion::Assertion;
 use super::exchange::ClientMessage;
+use super::strimzi::{self, StrimziClient};
 use crate::BoxFuture;
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
 use crate::options::Tunnel;
 use crate::options::secret::{Secret, redact};
-use crate::options::security::OauthOptions;
+use crate::options::security::{LoginHandler, OauthOptions, TlsOptions};
+use crate::options::strimzi::{EXTENSION_PREFIX, StrimziOptions};
 use crate::security_error::{PrepareError, SecurityError};
 
 const MECHANISM: &str = "OAUTHBEARER";
@@ -95,7 +97,14 @@ enum From {
 impl TokenSource {
     /// Creates the source that the properties define.
     pub fn of(options: &OauthOptions) -> Result<Self, PrepareError> {
-        for (key, value) in &options.extensions {
+        let mut extensions = options.extensions.clone();
+        if options.uses_strimzi() {
+            let extension = |(name, value): (&str, &str)| {
+                Some((name.strip_prefix(EXTENSION_PREFIX)?.to_owned(), value.to_owned()))
+            };
+            extensions = options.strimzi.entries().filter_map(extension).collect();
+        }
+        for (key, value) in &extensions {
             // Syntax of RFC 7628, section 3.1. `auth` is reserved for the token.
             let is_key =
                 key != "auth" && !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphabetic());
@@ -107,7 +116,7 @@ impl TokenSource {
                 });
             }
         }
-        Ok(Self { from: Self::origin(options)?, extensions: options.extensions.clone() })
+        Ok(Self { from: Self::origin(options)?, extensions })
     }
 
     fn origin(options: &OauthOptions) -> Result<From, PrepareError> {
@@ -117,24 +126,24 @@ impl TokenSource {
         if let Some(command) = &options.command {
             return Ok(From::Command(command.clone()));
         }
-        if let Some(url) = &options.endpoint {
+        if options.uses_strimzi() {
+            return of_strimzi(&options.strimzi);
+        }
+        // Without a handler class, Java creates an unsecured token even if there is an endpoint.
+        let is_unsecured = options.handler == LoginHandler::Unset && options.unsecured_subject.is_some();
+        if let Some(url) = options.endpoint.as_ref().filter(|_| !is_unsecured) {
             if let Some(file) = url.strip_prefix("file:") {
                 // `file:/x` and `file:///x` mean the same file.
                 let file = file.strip_prefix("//").unwrap_or(file);
                 return Ok(From::File(PathBuf::from(file)));
             }
-            let url = token_endpoint::parse(url).map_err(|reason| PrepareError::Store {
-                location: format!("sasl.oauthbearer.token.endpoint.url {}", redact(url)),
-                reason: reason.to_owned(),
-            })?;
-            let is_https = url.scheme_str() == Some("https");
-            let endpoint = Endpoint {
+            let (url, tls) = locate("sasl.oauthbearer.token.endpoint.url", url, &options.endpoint_tls)?;
+            return Ok(From::Endpoint(Endpoint {
                 url,
                 client: client(options)?,
                 scope: options.scope.clone(),
-                tls: is_https.then(|| Tls::prepare(&options.endpoint_tls)).transpose()?,
-            };
-            return Ok(From::Endpoint(endpoint));
+                tls,
+            }));
         }
         match &options.unsecured_subject {
             Some(subject) => Ok(From::Unsecured(subject.clone())),
@@ -184,7 +193,36 @@ impl TokenSource {
     }
 }
 
-/// Selects the identity for the token endpoint. An assertion takes precedence over a secret, as in Java.
+/// Parses the URL in a setting, and prepares TLS if it needs that.
+fn locate(setting: &str, url: &str, tls: &TlsOptions) -> Result<(hyper::Uri, Option<Tls>), PrepareError> {
+    let url = token_endpoint::parse(url).map_err(|reason| PrepareError::Store {
+        location: format!("{setting} {}", redact(url)),
+        reason: reason.to_owned(),
+    })?;
+    let tls = (url.scheme_str() == Some("https")).then(|| Tls::prepare(tls)).transpose()?;
+    Ok((url, tls))
+}
+
+fn of_strimzi(options: &StrimziOptions) -> Result<From, PrepareError> {
+    const ENDPOINT: &str = "oauth.token.endpoint.uri";
+    if let Some(file) = options.get("oauth.access.token.location") {
+        return Ok(From::File(PathBuf::from(file)));
+    }
+    if let Some(token) = options.get("oauth.access.token") {
+        return Ok(From::Fixed(Secret::new(token)));
+    }
+    let url = options.get(ENDPOINT).ok_or_else(|| strimzi::missing(ENDPOINT))?;
+    let (url, tls) = locate(ENDPOINT, url, &strimzi::tls_options(options))?;
+    Ok(From::Endpoint(Endpoint {
+        url,
+        client: OauthClient::Strimzi(StrimziClient::of(options)?),
+        scope: None,
+        tls,
+    }))
+}
+
+/// Selects the identity for the token endpoint. As in Java, an assertion takes precedence over a secret if it is in a
+/// file or has the property for its issuer.
 fn client(options: &OauthOptions) -> Result<OauthClient, PrepareError> {
     let missing = |wanted, reason| PrepareError::Missing { wanted, reason };
     let id = options.client_id.clone();
@@ -194,7 +232,8 @@ fn client(options: &OauthOptions) -> Result<OauthClient, PrepareError> {
         let assertion = assertion.ok_or_else(|| missing(wanted, "JwtBearerJwtRetriever requires it"))?;
         return Ok(OauthClient::Grant(assertion));
     }
-    if let Some(assertion) = assertion {
+    let is_selected = options.assertion.file.is_some() || options.assertion.issuer.is_some();
+    if let Some(assertion) = assertion.filter(|_| is_selected || options.client_secret.is_none()) {
         return Ok(OauthClient::Asserted { id, assertion });
     }
     let needed = "the token endpoint requires it";
@@ -289,6 +328,79 @@ fn refusal(json: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Returns the login and the body of the request for these properties, which may use `JAAS` for the login module.
+    async fn request(properties: &[&str]) -> String {
+        let mut options = crate::Options::default();
+        options.set_property("sasl.oauthbearer.token.endpoint.url", "http://idp/token").unwrap();
+        for line in properties {
+            let line = line.replace("JAAS", "sasl.jaas.config=OAuthBearerLoginModule required");
+            let (key, value) = line.split_once('=').unwrap();
+            options.set_property(key, value).unwrap();
+        }
+        assert_eq!(options.security.sasl().unsupported, [""; 0]);
+        match TokenSource::of(&options.security.sasl().oauth) {
+            Ok(TokenSource { from: From::Endpoint(endpoint), .. }) => {
+                token_endpoint::request(&endpoint).await.unwrap().describe()
+            }
+            Ok(other) => other.describe(),
+            Err(error) => error.to_string(),
+        }
+    }
+
+    #[tokio::test]
+    async fn properties_precede_the_login_module_in_any_order() {
+        let mut lines = [
+            "sasl.oauthbearer.client.credentials.client.id=new",
+            "sasl.oauthbearer.scope=",
+            "JAAS clientId=old clientSecret='pw ' scope=old;",
+        ];
+        assert_eq!(request(&lines).await, "new:pw grant_type=client_credentials");
+        lines.reverse();
+        assert_eq!(request(&lines).await, "new:pw grant_type=client_credentials");
+    }
+
+    #[tokio::test]
+    async fn id_secret_and_scope_are_encoded_only_on_request() {
+        let lines =
+            ["JAAS clientId=a+b clientSecret=c/d scope=e%20f;", "sasl.oauthbearer.header.urlencode=true"];
+        assert_eq!(request(&lines[..1]).await, "a+b:c/d grant_type=client_credentials&scope=e%20f");
+        assert_eq!(request(&lines).await, "a%2Bb:c%2Fd grant_type=client_credentials&scope=e%2520f");
+    }
+
+    #[tokio::test]
+    async fn unsecured_token_precedes_an_endpoint_without_a_handler() {
+        let lines = [
+            "JAAS unsecuredLoginStringClaim_sub=me clientId=a clientSecret=b;",
+            "sasl.oauthbearer.method=oidc",
+        ];
+        assert_eq!(request(&lines[..1]).await, "this client");
+        assert_eq!(request(&lines).await, "a:b grant_type=client_credentials");
+    }
+
+    #[tokio::test]
+    async fn strimzi_options_select_the_grant() {
+        let handler = format!("sasl.login.callback.handler.class={}", crate::options::strimzi::HANDLER);
+        for (options, expected) in [
+            (
+                "oauth.client.secret=c/d oauth.audience='x y'",
+                "a:c%2Fd grant_type=client_credentials&audience=x+y",
+            ),
+            ("oauth.refresh.token=r", "- grant_type=refresh_token&refresh_token=r&client_id=a"),
+            (
+                "oauth.password.grant.username=u oauth.password.grant.password=p",
+                "a: grant_type=password&username=u&password=p",
+            ),
+            ("oauth.access.token.location=/token oauth.client.secret=s", "/token"),
+            (
+                "oauth.password.grant.username=u",
+                "oauth.password.grant.password is missing: Strimzi's OAuth login requires it in sasl.jaas.config",
+            ),
+        ] {
+            let login = format!("JAAS oauth.token.endpoint.uri='http://own/t' oauth.client.id=a {options};");
+            assert_eq!(request(&[&handler, &login]).await, expected);
+        }
+    }
 
     fn source(token: &str, extensions: &[(&str, &str)]) -> Result<TokenSource, PrepareError> {
         let extensions = extensions.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
