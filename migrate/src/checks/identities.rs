@@ -1,19 +1,22 @@
 //! Checks of authentication between nodes and to ZooKeeper: identities, credentials and certificates.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use kr_kafka::finding::{Severity, Symptom};
-use kr_kafka::properties::{Properties, login_key};
+use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
 use super::effective::configured_nodes;
 use super::properties::{migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, some};
+use crate::config::kerberos_rules::KerberosName;
+use crate::config::principal::{NodeClient, NodeListener};
 use crate::timeline::Step;
 
 /// Permissions to read and to write a node.
 const READ_WRITE: i32 = 3;
 
-use Severity::{Blocker, Warning};
+use Severity::{Blocker, Error, Warning};
 use Step::Controllers;
 
 pub(super) const CHECKS: &[Check] = &[
@@ -65,6 +68,18 @@ pub(super) const CHECKS: &[Check] = &[
             judge: certificates,
         },
     },
+    Check {
+        id: "S11",
+        severity: Error,
+        title: "the Kerberos principal of a controller is for another host: other nodes cannot log in to it",
+        fix: "give the controller a principal and a keytab for its host in controller.quorum.voters",
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ControllerProperties],
+            reference: "sasl.kerberos.service.name",
+            judge: principals_of_other_hosts,
+        },
+    },
 ];
 
 fn no_credentials(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -95,6 +110,22 @@ fn no_credentials(facts: &Facts<'_>) -> Vec<Symptom> {
         }
     }
     found
+}
+
+fn principals_of_other_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
+    let symptom = |node: &Properties| {
+        let own = format!("{}@", node.node_id()?);
+        let voter =
+            node.list("controller.quorum.voters").into_iter().find_map(|voter| voter.strip_prefix(&own))?;
+        let host = voter.rsplit_once(':')?.0.trim_matches(['[', ']']).to_ascii_lowercase();
+        let principal = NodeClient::new(node, NodeListener::Controller).kerberos_principal()?;
+        let instance = KerberosName::parse(&principal).instance?.to_ascii_lowercase();
+        // Java looks up the name of an IP address, and the domain of a short name.
+        let is_open = host.parse::<IpAddr>().is_ok() || has_placeholder(&host) || has_placeholder(&instance);
+        let is_same = instance == host || instance.starts_with(&format!("{host}."));
+        (!is_open && !is_same).then(|| Symptom::of(&node.name, format!("{principal} is not for {host}")))
+    };
+    facts.controller_files().filter_map(symptom).collect()
 }
 
 fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {

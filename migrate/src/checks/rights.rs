@@ -20,8 +20,8 @@ use Severity::{Blocker, Error, Warning};
 const NEEDS: &[Input] = &[Input::ControllerProperties];
 const DECLARE: &str = "make the node's keystore or login readable here, or add kr.node.principal=User:NAME to the \
     node's file; then generate the files again";
-const MAP: &str =
-    "add a rule for the certificate to ssl.principal.mapping.rules, or end the rules with DEFAULT";
+const MAP: &str = "add a rule for it to ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or end the rules \
+    with DEFAULT";
 
 pub(super) const CHECKS: &[Check] = &[
     Check {

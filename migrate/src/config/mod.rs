@@ -29,6 +29,7 @@ mod controller;
 mod draft;
 pub mod effective;
 mod from_dynamic;
+pub(crate) mod kerberos_rules;
 pub mod principal;
 mod quorum;
 pub mod rights;

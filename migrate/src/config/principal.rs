@@ -5,10 +5,11 @@
 
 use std::cell::OnceCell;
 
-use kr_client::options::jaas;
+use kr_client::options::{jaas, kerberos};
 use kr_kafka::principal_rules::PrincipalRules;
 use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
+use super::kerberos_rules::KerberosName;
 use crate::source::certificates::Certificate;
 
 /// Setting with which the operator states the principal of a node. Kafka ignores it.
@@ -19,6 +20,8 @@ pub const ANONYMOUS: &str = "User:ANONYMOUS";
 pub(crate) const DEFAULT_BUILDER: &str =
     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
 
+const KERBEROS_RULES: &str = "sasl.kerberos.principal.to.local.rules";
+
 /// Principal of a node on a listener.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Principal {
@@ -26,7 +29,7 @@ pub enum Principal {
     Known(String),
     /// The settings do not show it, for this reason.
     Unknown(String),
-    /// No mapping rule matches this distinguished name, so the server closes the connection.
+    /// No mapping rule matches this distinguished name or Kerberos principal, so the server closes the connection.
     Unmapped(String),
 }
 
@@ -126,13 +129,34 @@ impl<'a> NodeClient<'a> {
                     None => return Ok(Principal::Unmapped(subject)),
                 }
             }
-            Some(_) => self.login_name(setting("sasl.kerberos.principal.to.local.rules"))?,
+            Some(_) if self.uses_kerberos() => {
+                let principal = self.login_name()?;
+                let own = NodeClient::new(server, self.listener).login_name().ok();
+                let realm = own.as_deref().and_then(|own| KerberosName::parse(own).realm);
+                let user =
+                    KerberosName::parse(&principal).user(setting(KERBEROS_RULES).unwrap_or("DEFAULT"), realm);
+                match user.map_err(|why| format!("{KERBEROS_RULES} cannot be evaluated: {why}"))? {
+                    Some(user) => user,
+                    None => return Ok(Principal::Unmapped(principal)),
+                }
+            }
+            Some(_) => self.login_name()?,
         };
         Ok(Principal::Known(format!("User:{user}")))
     }
 
-    /// Returns the user of the SASL login.
-    fn login_name(&self, kerberos_rules: Option<&str>) -> Result<String, String> {
+    fn uses_kerberos(&self) -> bool {
+        self.listener.on(self.node).1.eq_ignore_ascii_case(kerberos::MECHANISM)
+    }
+
+    /// Returns the Kerberos principal of the node on this listener, if its file shows one.
+    pub(crate) fn kerberos_principal(&self) -> Option<String> {
+        let is_sasl = self.node.protocol(self.listener.on(self.node).0)?.starts_with("SASL_");
+        self.login_name().ok().filter(|_| is_sasl && self.uses_kerberos())
+    }
+
+    /// Returns the user of the SASL login, or its Kerberos principal, which may contain placeholders.
+    fn login_name(&self) -> Result<String, String> {
         let (listener, mechanism) = self.listener.on(self.node);
         let key = login_key(listener, mechanism);
         let text =
@@ -145,10 +169,7 @@ impl<'a> NodeClient<'a> {
         };
         let name = match mechanism.to_uppercase().as_str() {
             _ if has_handler("client") || has_handler("login") => None,
-            "GSSAPI" if kerberos_rules.is_some_and(|rules| rules != "DEFAULT") => {
-                return Err("sasl.kerberos.principal.to.local.rules are not evaluated".to_owned());
-            }
-            "GSSAPI" => login.option("principal").and_then(|name| name.split(['/', '@']).next()),
+            kerberos::MECHANISM => return login.option("principal").map(str::to_owned).ok_or_else(unknown),
             "OAUTHBEARER" => login
                 .option("unsecuredLoginStringClaim_sub")
                 .filter(|_| login.option("unsecuredLoginPrincipalClaimName").is_none()),
@@ -218,8 +239,21 @@ mod tests {
     }
 
     #[test]
+    fn kerberos_rules_of_the_listener_map_the_principal() {
+        let with_rules = |rules| {
+            let login = login("GSSAPI", "principal=\"kafka/b1@A\"");
+            principal(
+                "SASL_SSL",
+                &format!("{login}{KERBEROS_RULES}=DEFAULT\nlistener.name.in.{KERBEROS_RULES}={rules}"),
+            )
+        };
+        assert_eq!(with_rules("RULE:[2:$1-$2]"), Principal::Known("User:kafka-b1".to_owned()));
+        assert_eq!(with_rules("RULE:[1:$1]"), Principal::Unmapped("kafka/b1@A".to_owned()));
+    }
+
+    #[test]
     fn unknown_principal_has_a_reason() {
-        let kerberos = login("GSSAPI", "principal=a") + "sasl.kerberos.principal.to.local.rules=RULE:[1:$1]";
+        let kerberos = login("GSSAPI", "principal=a") + "sasl.kerberos.principal.to.local.rules=RULE:[1:$0]";
         for (protocol, settings, reason) in [
             ("SSL", "ssl.keystore.location=/missing", "/missing"),
             ("SSL", "ssl.keystore.password=${vault:p}", "ssl.keystore.password"),
@@ -231,7 +265,7 @@ mod tests {
             ("SASL_SSL", &login("PLAIN", "username=\"${v:u}\""), "does not show the user"),
             ("SASL_SSL", &login("SCRAM-SHA-256", "username=id tokenauth=true"), "does not show the user"),
             ("SASL_SSL", &login("OAUTHBEARER", "clientId=a"), "does not show the user"),
-            ("SASL_SSL", &kerberos, "not evaluated"),
+            ("SASL_SSL", &kerberos, "has no realm"),
         ] {
             let found = principal(protocol, settings);
             assert!(

@@ -4,20 +4,23 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
+use kr_client::connection::{Kerberos, KerberosFailure, SecurityError};
+use kr_client::options::kerberos::KerberosOptions;
 use kr_client::options::{Secret, jaas};
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::runbook::ZooKeeperAccess;
 use kr_migrate::source::zookeeper::{
-    DigestLogin, IN_FLIGHT, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
+    DigestLogin, IN_FLIGHT, Login, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
 };
 
 use super::properties::open_node;
 use super::source::HEADING;
 use crate::commands::prelude::*;
-use crate::config::SecretResolver;
 use crate::config::secrets::SecretReference;
+use crate::config::{SecretResolver, jvm};
+use crate::environment::Environment;
 
 /// Interval between progress messages without a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
@@ -34,7 +37,7 @@ pub struct ZooKeeperArgs {
     /// Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     #[arg(long, value_name = "FILE", conflicts_with_all = ["zk_data", "zk_dump"])]
     zk_config: Option<PathBuf>,
-    /// Use the Client section of this broker's JAAS file
+    /// Use the Client section of this broker's JAAS file: a password or Kerberos
     #[arg(long, value_name = "FILE")]
     zk_jaas: Option<PathBuf>,
     /// Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
@@ -109,7 +112,7 @@ impl ZooKeeperArgs {
             servers,
             chroot,
             connection: self.connection(config.as_ref(), context)?,
-            login: self.zk_jaas.as_deref().map(login).transpose()?,
+            login: self.zk_jaas.as_deref().map(|path| login(path, &context.environment)).transpose()?,
             auth: self.zk_auth.iter().map(|auth| identity(auth, context)).collect::<Result<_, _>>()?,
             in_flight: usize::from(self.zk_in_flight),
         }))
@@ -155,22 +158,38 @@ impl ZooKeeperArgs {
     }
 }
 
-/// Returns the credentials in the Client section of a JAAS file.
-fn login(path: &Path) -> Result<DigestLogin, CliError> {
+/// Returns the credentials in the Client section of a JAAS file. The system properties of ZooKeeper's client in
+/// `$KAFKA_OPTS` may select another section and another Kerberos service.
+fn login(path: &Path, environment: &Environment) -> Result<Login, CliError> {
     let failed = |why: String| CliError::new(Kind::Config, format!("cannot use {}: {why}", path.display()));
+    let property = |name| jvm::property(environment, name);
     let text = kr_text::file::read(path).map_err(|error| failed(error.to_string()))?;
-    let section = jaas::section(&text, "Client");
-    let section = section.ok_or_else(|| failed("section \"Client\" is missing".to_owned()))?;
-    let entry = jaas::parse(&section).map_err(|why| failed(format!("section \"Client\": {why}")))?;
-    if entry.module != "DigestLoginModule" {
-        let why = format!("{} is not supported; use DigestLoginModule", entry.module);
-        return Err(failed(why).hint("read the files of a server instead: --zk-data DIR"));
-    }
-    let option = |name: &str| {
-        let value = entry.option(name).map(str::to_owned);
-        value.ok_or_else(|| failed(format!("section \"Client\" has no {name}")))
+    let name = property("zookeeper.sasl.clientconfig").unwrap_or("Client");
+    let section =
+        jaas::section(&text, name).ok_or_else(|| failed(format!("section \"{name}\" is missing")))?;
+    let invalid = |why| failed(format!("section \"{name}\": {why}"));
+    let entry = jaas::parse(&section).map_err(invalid)?;
+    let option = |option: &str| {
+        let value = entry.option(option).map(str::to_owned);
+        value.ok_or_else(|| failed(format!("section \"{name}\" has no {option}")))
     };
-    Ok(DigestLogin { username: option("username")?, password: Secret::new(option("password")?) })
+    match entry.module.as_str() {
+        "DigestLoginModule" => Ok(Login::Digest(DigestLogin {
+            username: option("username")?,
+            password: Secret::new(option("password")?),
+        })),
+        "Krb5LoginModule" => {
+            let mut options = KerberosOptions::default();
+            options.set_login(&entry).map_err(invalid)?;
+            // ZooKeeper's client ignores the option `serviceName`.
+            let service =
+                property("zookeeper.server.principal").or(property("zookeeper.sasl.client.username"));
+            options.service_of_module = Some(service.unwrap_or("zookeeper").to_owned());
+            Kerberos::new(&options).map(Login::Kerberos).map_err(|error| failed(error.to_string()))
+        }
+        other => Err(failed(format!("{other} is not supported; use DigestLoginModule or Krb5LoginModule"))
+            .hint("read the files of a server instead: --zk-data DIR")),
+    }
 }
 
 /// Parses an identity of the form SCHEME:REFERENCE and reads its secret.
@@ -218,6 +237,18 @@ pub fn failed(error: ZooKeeperError) -> CliError {
         ZooKeeperError::Refused { .. } | ZooKeeperError::Walk { .. } => Kind::Failed,
     };
     let hint = match &error {
+        ZooKeeperError::Connect(
+            cause @ kr_client::Error::Security { source: SecurityError::Kerberos { kind, .. }, .. },
+        ) => match kind {
+            KerberosFailure::UnknownService => Some(
+                "use the host name in the server's principal; if that does not start with zookeeper/, add \
+                 -Dzookeeper.sasl.client.username=NAME to $KAFKA_OPTS",
+            ),
+            _ => cause.hint(),
+        },
+        ZooKeeperError::Denied { how: Login::GSSAPI, .. } => Some(
+            "check that the server's keytab has the current key of this principal, and the clocks of both machines",
+        ),
         ZooKeeperError::Connect(_) if kind == Kind::Denied => {
             Some("client certificate: use --zk-tls-key, or --zk-config with zookeeper.ssl.keystore.*")
         }

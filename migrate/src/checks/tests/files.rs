@@ -71,6 +71,12 @@ pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("S01", "", "authorizer.class.name=x"),
     ("S02", "authorizer.class.name=x\nsuper.users=User:admin", ""),
     ("S09", "authorizer.class.name=x", "authorizer.class.name=x\nsuper.users=User:ANONYMOUS"),
+    (
+        "S11",
+        "",
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:SASL_PLAINTEXT\n\
+        listener.name.c.gssapi.sasl.jaas.config=Krb5LoginModule required principal=\"kafka/xy@R\";",
+    ),
     ("S10", "authorizer.class.name=com.x.A", ""),
     ("S10", "metric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.x.R", ""),
     ("S10", "", "config.providers.vault.class=com.x.V"),

@@ -14,6 +14,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use kr_client::Address;
+use kr_client::connection::Kerberos;
 use kr_client::options::Secret;
 
 pub use self::phase_nodes::PhaseNodes;
@@ -46,12 +47,26 @@ pub struct Options {
     pub chroot: String,
     /// TLS configuration and timeouts.
     pub connection: kr_client::Options,
-    /// Credentials for SASL DIGEST-MD5.
-    pub login: Option<DigestLogin>,
+    /// Credentials for SASL.
+    pub login: Option<Login>,
     /// Additional credentials by scheme, such as `digest` with `user:password`.
     pub auth: Vec<(String, Secret)>,
     /// Maximum number of concurrent requests.
     pub in_flight: usize,
+}
+
+/// SASL mechanism with its credentials.
+#[derive(Clone, Debug)]
+pub enum Login {
+    /// DIGEST-MD5.
+    Digest(DigestLogin),
+    /// GSSAPI.
+    Kerberos(Kerberos),
+}
+
+impl Login {
+    /// Name of Kerberos in [`ZooKeeperError::Denied`].
+    pub const GSSAPI: &str = "SASL GSSAPI";
 }
 
 /// Reason why an ensemble cannot be read.

@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 
 use kr_client::Address;
 use kr_client::connection::raw::{self, Duplex};
+use kr_client::connection::{ClientMessage, Kerberos};
 use kr_text::duration::show_duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::time::timeout;
 
 use super::digest_md5::{self, DigestLogin};
 use super::packet::{self, AUTH, Packet, Request};
-use super::{Options, ZooKeeperError};
+use super::{Login, Options, ZooKeeperError};
 
 /// Session timeout in milliseconds.
 const SESSION_MS: i32 = 30_000;
@@ -48,8 +49,10 @@ impl Session {
         if timeout_ms <= 0 {
             return Err(session.refused("start a session", "it returned no session".to_owned()));
         }
-        if let Some(login) = &options.login {
-            session.login(login).await?;
+        match &options.login {
+            Some(Login::Digest(login)) => session.log_in_with_password(login).await?,
+            Some(Login::Kerberos(kerberos)) => session.log_in_with_kerberos(kerberos).await?,
+            None => {}
         }
         for (scheme, credentials) in &options.auth {
             session.authenticate(scheme, credentials.expose()).await?;
@@ -62,7 +65,27 @@ impl Session {
         &self.address
     }
 
-    async fn login(&mut self, login: &DigestLogin) -> Result<(), ZooKeeperError> {
+    async fn log_in_with_kerberos(&mut self, kerberos: &Kerberos) -> Result<(), ZooKeeperError> {
+        let address = self.address.clone();
+        let failed = |source| kr_client::Error::Security { address: address.clone(), source };
+        let denied = |why| ZooKeeperError::Denied { address: address.clone(), how: Login::GSSAPI, why };
+        let mut exchange = kerberos.begin(&address.host, self.wait).await.map_err(failed)?;
+        let mut received = Vec::new();
+        for _ in 0..MAX_SASL_STEPS {
+            let ClientMessage::Send(token) = exchange.respond(&received).map_err(failed)? else {
+                return Ok(());
+            };
+            let answer = self.ask(Request::Sasl(&token)).await?;
+            if answer.code != 0 {
+                let why = packet::explain(answer.code);
+                return Err(denied(format!("{why} (the ticket is for {})", exchange.server())));
+            }
+            received = answer.sasl().map_err(|source| self.malformed(source))?;
+        }
+        Err(denied("the server does not finish the authentication".to_owned()))
+    }
+
+    async fn log_in_with_password(&mut self, login: &DigestLogin) -> Result<(), ZooKeeperError> {
         let denied = |session: &Self, why: String| ZooKeeperError::Denied {
             address: session.address.clone(),
             how: "SASL DIGEST-MD5",
