@@ -53,9 +53,9 @@ _MOVED = {
 _JVM = ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.awt.headless=true"]
 
 
-def java(version, *options):
-    """Returns the `java` command for a Kafka version. The caller appends the main class and its arguments."""
-    classes = ":".join([str(CACHE / f"tools-{version}"), str(CACHE / f"kafka-{version}" / "*")])
+def java(version, *options, jars=()):
+    """Returns the `java` command for a Kafka version and further jars. The caller appends the main class and its arguments."""
+    classes = ":".join([str(CACHE / f"tools-{version}"), str(CACHE / f"kafka-{version}" / "*"), *map(str, jars)])
     logs = pathlib.Path(__file__).parent.parent / "apache"
     if version.startswith("3."):
         logging = [f"-Dlog4j.configuration=file:{logs}/log4j.properties", "-Dkr.level=ERROR"]
@@ -74,13 +74,13 @@ class Result:
 class KafkaTools:
     """The tools of one version. `options` are for their JVM, and `launcher` is a command that starts it."""
 
-    def __init__(self, version, scratch, *options, launcher=()):
+    def __init__(self, version, scratch, *options, launcher=(), jars=()):
         self.version = version
         self.scratch = scratch
         self._calls = 0
         self._lock = threading.Lock()
         self._jvm = None
-        self._java = [*launcher, *java(version, "-Xmx512M", *options)]
+        self._java = [*launcher, *java(version, "-Xmx512M", *options, jars=jars)]
 
     def __enter__(self):
         return self

@@ -100,7 +100,7 @@ class MigratingCluster(ApacheCluster):
         """Runs commands in the ZooKeeper shell, relative to the chroot."""
         main = ["org.apache.zookeeper.ZooKeeperMain", "-server", self.zookeeper]
         text = "".join(f"{line}\n" for line in lines)
-        done = run([*java(ZOOKEEPER, "-Dkr.level=INFO"), *main], stdin=text.encode())
+        done = run([*java(ZOOKEEPER, *self._jvm_options, "-Dkr.level=INFO"), *main], stdin=text.encode())
         output = done.stdout.decode() + done.stderr.decode()
         self._shells += output
         assert not re.search(r"Exception|does not exist|not valid|Usage", output), output

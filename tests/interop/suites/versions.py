@@ -19,6 +19,7 @@ BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
 TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
+STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
 SPRING_BOOT: str = _TABLES["spring"]["boot"]
 
 if __name__ == "__main__":
