@@ -11,7 +11,7 @@ use kr_client::connection::TokenSource;
 use kr_client::connection::http::address_of;
 use kr_client::options::Secret;
 use kr_client::options::registry::{BasicSource, BearerSource, RegistryUrl};
-use kr_client::options::security::{OauthOptions, TlsOptions};
+use kr_client::options::security::{LoginHandler, OauthOptions, TlsOptions};
 use percent_encoding::percent_decode_str;
 
 use crate::error::{Error, ErrorKind};
@@ -122,6 +122,7 @@ fn inherited_oauth(options: &Options) -> OauthOptions {
     let (own, mut oauth) = (options.registry.oauth.clone(), options.security.sasl().oauth.clone());
     if own.endpoint.is_some() {
         (oauth.endpoint, oauth.token, oauth.command) = (own.endpoint, None, None);
+        oauth.handler = LoginHandler::Kafka;
     }
     oauth.client_id = own.client_id.or(oauth.client_id);
     oauth.client_secret = own.client_secret.or(oauth.client_secret);
