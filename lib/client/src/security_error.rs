@@ -176,7 +176,7 @@ pub enum SecurityError {
         kind: TokenFailure,
     },
     /// No Kerberos ticket for the server is available.
-    #[error("Kerberos: {reason}")]
+    #[error("{reason}")]
     Kerberos {
         /// Description of the failure.
         reason: String,

@@ -102,6 +102,13 @@ class KerberosSuite(unittest.TestCase):
             has_all = lambda consumer: consumer.running() and consumer.out.read_text().split() == written
             until("both consumers have each record once", lambda: all(map(has_all, consumers)), poll=0.5)
 
+    def test_consumer_ends_with_the_cause_if_its_ticket_cannot_be_renewed(self):
+        self.kdc.admin("modify_principal", "-allow_renewable", "admin")
+        self.kdc.kinit("admin", "-l", "4s", cache=self.cache)
+        done = self.cluster.kr("consume", "of-alice", "-F", *self.options(), env=self.env, check=False)
+        self.assertIn(b"the ticket has expired", done.stderr)
+        self.assertEqual(5, done.returncode)
+
     def test_missing_ticket_is_named(self):
         self.assert_fails(self.options(), "ticket", "there is no ticket", "kinit")
 

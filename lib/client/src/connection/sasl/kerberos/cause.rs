@@ -36,7 +36,7 @@ pub(super) fn of_login(status: &Status, keytab: Option<&str>) -> SecurityError {
             (kind, "the system's library cannot select a keytab or a ticket cache".to_owned())
         }
         (KerberosFailure::NoTicket, Some(keytab)) => {
-            (KerberosFailure::Keytab, format!("{keytab} has no key for the principal ({text})"))
+            (KerberosFailure::Keytab, format!("{keytab} has no key for the principal"))
         }
         (kind, Some(keytab)) => (kind, format!("cannot log in with {keytab}: {text}")),
         (kind @ KerberosFailure::NoTicket, None) => (kind, format!("there is no ticket ({text})")),
@@ -59,10 +59,8 @@ pub(super) fn of_service(status: &Status, server: &str, host: &str) -> SecurityE
         }
         kind @ KerberosFailure::Expired => (kind, "the ticket has expired".to_owned()),
         // The client has a ticket, so its key is not the problem.
-        KerberosFailure::Keytab => {
-            (KerberosFailure::Other, format!("cannot get a ticket for {server}: {text}"))
-        }
-        kind => (kind, format!("cannot get a ticket for {server}: {text}")),
+        KerberosFailure::Keytab => (KerberosFailure::Other, format!("{text} (service {server})")),
+        kind => (kind, format!("{text} (service {server})")),
     };
     SecurityError::Kerberos { reason, kind }
 }
@@ -96,7 +94,7 @@ mod tests {
     #[test]
     fn unknown_service_on_an_ip_address_is_a_wrong_host_name() {
         let message = |host| of_service(&status(-1_765_328_377), &format!("kafka/{host}"), host).to_string();
-        assert_eq!(message("b1"), "Kerberos: the KDC does not know the service kafka/b1");
-        assert_eq!(message("::1"), "Kerberos: the KDC does not know kafka/::1: ::1 is not a host name");
+        assert_eq!(message("b1"), "the KDC does not know the service kafka/b1");
+        assert_eq!(message("::1"), "the KDC does not know kafka/::1: ::1 is not a host name");
     }
 }

@@ -67,7 +67,8 @@ impl Kerberos {
             let (ticket, keytab) = tickets::find(library, &kerberos.options, &mut state.memory)?;
             let source =
                 keytab.map_or_else(|| "the ticket cache".to_owned(), |file| file.display().to_string());
-            Ok(format!("{} from {source}, valid for {}", ticket.principal, show_duration(ticket.lifetime)))
+            let lifetime = jiff::SignedDuration::try_from(ticket.lifetime).unwrap_or_default();
+            Ok(format!("{} from {source}, valid for {lifetime:#}", ticket.principal))
         })
         .await
     }
