@@ -13,9 +13,10 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use super::schedule::{ChaosKind, Schedule, Step, StepAction, times};
+use super::setup::{SETUP_REQUESTS, SetupRequests};
 use crate::cluster::Cluster;
 use crate::faults::fault::Fault;
-use crate::status::{Action, NodeView};
+use crate::status::NodeView;
 
 /// Requests that start the time of the schedule.
 const FIRST_REQUESTS: [ApiKey; 7] = [
@@ -27,17 +28,7 @@ const FIRST_REQUESTS: [ApiKey; 7] = [
     ApiKey::StreamsGroupHeartbeat,
     ApiKey::ShareFetch,
 ];
-/// Requests with which tests set up and tear down. If its connection is lost, librdkafka fails a change of topics, and may
-/// not repeat the first join of a consumer. So no node is killed for [`SETUP_CALM`] after one of these.
-const SETUP_REQUESTS: [ApiKey; 5] = [
-    ApiKey::CreateTopics,
-    ApiKey::CreatePartitions,
-    ApiKey::DeleteTopics,
-    ApiKey::FindCoordinator,
-    ApiKey::LeaveGroup,
-];
-const SETUP_CALM: Duration = Duration::from_millis(1500);
-/// Maximum time to wait for that calm.
+/// Maximum time that a step waits for the end of the [`SETUP_REQUESTS`].
 const SETUP_TIMEOUT: Duration = Duration::from_secs(4);
 /// Pause between two checks for a request.
 const REQUEST_POLL: Duration = Duration::from_millis(10);
@@ -87,7 +78,7 @@ impl Chaos {
             awaited_outage_hits: 0,
             probe: None,
             setup_probe: None,
-            last_setup: None,
+            setup: SetupRequests::default(),
             began: None,
         };
         let opening = player.add_opening(&schedule.round(0)).await;
@@ -135,8 +126,7 @@ struct Player {
     probe: Option<u64>,
     /// Id of a rule without an effect that counts the [`SETUP_REQUESTS`].
     setup_probe: Option<u64>,
-    /// Their number, and the time at which it was last seen to change.
-    last_setup: Option<(u64, Instant)>,
+    setup: SetupRequests,
     began: Option<Instant>,
 }
 
@@ -205,12 +195,13 @@ impl Player {
 
     async fn perform(&mut self, step: &Step) -> Result<(), String> {
         let began = Instant::now();
-        let kills = matches!(step.action, StepAction::Fault(Fault::Process { action: Action::Kill, .. }, _));
-        while self.notice_setup().await && kills {
+        self.notice_setup().await;
+        while self.setup.hold_back(&step.action, Instant::now()) {
             if began.elapsed() > SETUP_TIMEOUT {
                 return Err("the command keeps changing topics, or starting and closing consumers".to_owned());
             }
             tokio::time::sleep(REQUEST_POLL).await;
+            self.notice_setup().await;
         }
         let hits = match &step.action {
             StepAction::Rule(rule) => return self.add_rule(step.kind, (**rule).clone()).await.map(drop),
@@ -234,14 +225,10 @@ impl Player {
         Ok(())
     }
 
-    /// Returns true if the command may have sent one of the [`SETUP_REQUESTS`] within [`SETUP_CALM`].
-    async fn notice_setup(&mut self) -> bool {
+    async fn notice_setup(&mut self) {
         let rules = self.cluster.rules().await;
         let hits = rules.iter().find(|rule| Some(rule.id) == self.setup_probe).map_or(0, |rule| rule.hits);
-        if hits > self.last_setup.map_or(0, |(seen, _)| seen) {
-            self.last_setup = Some((hits, Instant::now()));
-        }
-        self.last_setup.is_some_and(|(_, at)| at.elapsed() < SETUP_CALM)
+        self.setup.observe(hits, Instant::now());
     }
 
     /// Waits for the second write after an outage that has hit any. The first one loses its acknowledgement.
