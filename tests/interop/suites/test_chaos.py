@@ -63,7 +63,7 @@ class ChaosSuite(unittest.TestCase):
                 self.assertRegex(output, r"hits in .*outage \d+, .*lost-ack \d+")
 
     def check_ownership(self, application, problem, protocol):
-        """These applications work for ten seconds, so the timing decides whether a single run shows the bug."""
+        """The timing decides whether a single run shows the bug."""
 
         def program(version):
             return FRANZ_GO.program("ownership", application, version, protocol)

@@ -20,8 +20,8 @@ import (
 const (
 	topic      = "orders"
 	partitions = 3
-	// An order arrives every 20 ms for ten seconds.
-	orders, interval = 500, 20 * time.Millisecond
+	// An order arrives every 20 ms for 25 seconds. With the cooperative protocol, a shorter run often ends before a partition moves.
+	orders, interval = 1250, 20 * time.Millisecond
 	// Time that an instance needs for an order.
 	work  = 10 * time.Millisecond
 	wrong = 3
