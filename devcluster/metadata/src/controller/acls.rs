@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_kafka::acl::{AclOperation, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType};
+use kr_kafka::acl::{
+    AclOperation, CLUSTER_NAME, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType,
+};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::create_acls_request::AclCreation;
 use kr_wire::messages::create_acls_response::AclCreationResult;
@@ -189,6 +191,10 @@ fn entry(creation: &AclCreation) -> Result<AccessControlEntryRecord, Refusal> {
     }
     if !Permission::from_wire(creation.permission_type).is_known() {
         return invalid("Invalid permission type");
+    }
+    let is_of_cluster = ResourceType::from_wire(creation.resource_type) == ResourceType::Cluster;
+    if is_of_cluster && creation.resource_name.as_str() != CLUSTER_NAME {
+        return invalid("The only valid name for the CLUSTER resource is kafka-cluster");
     }
     if creation.resource_name.is_empty() {
         return invalid("Resource name should not be empty");

@@ -132,6 +132,14 @@ impl Bench {
         self.drain(id);
     }
 
+    /// Moves the test's client from the broker listener of a node to its controller listener.
+    pub fn connect_to_controller(&mut self, id: i32) {
+        let local = SocketAddr::from(([127, 0, 0, 1], self.machine(id).config.controller_port));
+        let listener = Listener::Controller;
+        self.due.push_back((id, Event::Closed { conn: CLIENT }));
+        self.due.push_back((id, Event::Accepted { conn: CLIENT, listener, local, remote: local }));
+    }
+
     /// Kills a node. The other nodes detect it immediately.
     pub fn kill(&mut self, id: i32) {
         let machine = self.machine(id);

@@ -10,7 +10,8 @@ use kr_wire::messages::add_raft_voter_request::Listener;
 use kr_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use kr_wire::messages::update_features_request::FeatureUpdateKey;
 use kr_wire::messages::{
-    AddRaftVoterRequest, DescribeQuorumRequest, RemoveRaftVoterRequest, TopicName, UpdateFeaturesRequest,
+    AddRaftVoterRequest, DescribeQuorumRequest, DescribeQuorumResponse, RemoveRaftVoterRequest, TopicName,
+    UpdateFeaturesRequest,
 };
 
 use crate::bench::Bench;
@@ -68,13 +69,18 @@ fn upgrade(bench: &mut Bench, validate_only: bool) -> ErrorCode {
     ErrorCode(response.error_code)
 }
 
-/// Returns the milliseconds since the last fetch of the only observer, by the clock that the leader reports.
-fn fetch_age_of_observer(bench: &mut Bench) -> i64 {
+fn describe(bench: &mut Bench, id: i32) -> DescribeQuorumResponse {
     let topic = TopicData::default()
         .with_topic_name(TopicName("__cluster_metadata".into()))
         .with_partitions(vec![PartitionData::default()]);
     let request = RequestKind::DescribeQuorum(DescribeQuorumRequest::default().with_topics(vec![topic]));
-    let ResponseKind::DescribeQuorum(response) = bench.ask(1, 2, &request) else { panic!("another answer") };
+    let ResponseKind::DescribeQuorum(response) = bench.ask(id, 2, &request) else { panic!("another answer") };
+    response
+}
+
+/// Returns the milliseconds since the last fetch of the only observer, by the clock that the leader reports.
+fn fetch_age_of_observer(bench: &mut Bench) -> i64 {
+    let response = describe(bench, 1);
     let quorum = &response.topics[0].partitions[0];
     let leader = quorum.current_voters.iter().find(|voter| voter.replica_id == quorum.leader_id);
     leader.expect("a voter leads").last_fetch_timestamp - quorum.observers[0].last_fetch_timestamp
@@ -86,6 +92,15 @@ fn voters(bench: &Bench, id: i32) -> Vec<i32> {
 
 fn active_controller(bench: &Bench) -> Option<i32> {
     (1..=3).find(|id| bench.node(*id).status().active_controller)
+}
+
+#[test]
+fn controller_that_does_not_lead_refuses_describe_quorum_in_the_partition() {
+    let mut bench = Bench::start_with(two_voters);
+    bench.connect_to_controller(3);
+    let response = describe(&mut bench, 3);
+    let errors = [response.error_code, response.topics[0].partitions[0].error_code].map(ErrorCode);
+    assert_eq!(errors, [ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
 }
 
 #[test]

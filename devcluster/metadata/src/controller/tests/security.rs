@@ -131,6 +131,14 @@ fn existing_acls_are_not_added_again_and_match_filter_deletes_prefixes() {
 }
 
 #[test]
+fn acl_for_the_cluster_needs_its_fixed_name() {
+    let creations = ["kafka-cluster", "*", "prod"].map(|name| acl(name, 3).with_resource_type(4));
+    let request = CreateAclsRequest::default().with_creations(creations.to_vec());
+    let response = TestCluster::new().request(3, |controller, call| controller.create_acls(&request, call));
+    assert_eq!(response.results.iter().map(|result| result.error_code).collect::<Vec<_>>(), [0, 42, 42]);
+}
+
+#[test]
 fn thousands_of_acls_are_created_once_and_deleted_by_exact_filters() {
     let mut cluster = TestCluster::new();
     let names: Vec<String> = (0..5000).map(|number| format!("t{number}")).collect();

@@ -31,13 +31,11 @@ pub(crate) fn handle(
 ) -> Answer {
     let raft = &quorum.raft;
     let response = if !asks_for_metadata_log(request) {
-        unknown_partitions(request)
+        refused(request, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None)
     } else {
         match raft.describe(env.now) {
             Ok(view) => described(raft, &view, ctx.version),
-            Err(refusal) => DescribeQuorumResponse::default()
-                .with_error_code(refusal.code())
-                .with_error_message(Some(StrBytes::from_string(refusal.to_string()))),
+            Err(refusal) => refused(request, ErrorCode(refusal.code()), Some(&refusal.to_string())),
         }
     };
     Answer::now(ResponseKind::DescribeQuorum(response))
@@ -53,13 +51,18 @@ fn asks_for_metadata_log(request: &DescribeQuorumRequest) -> bool {
     }
 }
 
-fn unknown_partitions(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
+/// Returns a response with an error in each partition.
+fn refused(
+    request: &DescribeQuorumRequest,
+    error: ErrorCode,
+    message: Option<&str>,
+) -> DescribeQuorumResponse {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|partition| {
             PartitionData::default()
                 .with_partition_index(partition.partition_index)
-                .with_error_code(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0)
-                .with_error_message(None)
+                .with_error_code(error.0)
+                .with_error_message(message.map(|text| StrBytes::from_string(text.to_owned())))
         });
         TopicData::default().with_topic_name(topic.topic_name.clone()).with_partitions(partitions.collect())
     });
@@ -133,7 +136,7 @@ mod tests {
         {
             assert!(!asks_for_metadata_log(&wrong));
         }
-        let answer = unknown_partitions(&request("orders", &[4]));
+        let answer = refused(&request("orders", &[4]), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
         assert_eq!(answer.topics[0].partitions[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0);
         assert_eq!(answer.topics[0].partitions[0].partition_index, 4);
     }
