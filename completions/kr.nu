@@ -777,6 +777,7 @@ module completions {
     --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
     --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     --from: string@"nu-complete kr dev trace from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
+    --schema-registry: string # Requests to the schema registry instead of the nodes: all, or by method and path, such as --schema-registry='GET /schemas/*'
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -882,7 +883,8 @@ module completions {
     --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
     --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     --from: string@"nu-complete kr dev fault add from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
-    --error: string           # Fail the selected items with this error, such as NOT_LEADER_OR_FOLLOWER. With REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written
+    --schema-registry: string # Requests to the schema registry instead of the nodes: all, or by method and path, such as --schema-registry='GET /schemas/*'
+    --error: string           # Fail the selected items with this error, such as NOT_LEADER_OR_FOLLOWER. With REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written. For the schema registry, an HTTP status or error code
     --delay: string           # Do the work, and send the response this much later
     --throttle: string        # Report this throttle time and stop reading from the connection for as long, like a quota
     --silence                 # Ignore the request and all later ones on its connection, which stays open
@@ -2370,7 +2372,7 @@ module completions {
     --partitioner: string@"nu-complete kr topic produce partitioner" # How a key selects its partition
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read one JSON object per line, as `kr consume -J` prints it
+    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr topic produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
@@ -2446,7 +2448,7 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr topic consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key
+    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
     --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
@@ -2664,6 +2666,10 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr group peek json_style" [] {
+    [ "readable" "standard" ]
+  }
+
   def "nu-complete kr group peek output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2673,6 +2679,14 @@ module completions {
     --topic(-t): string       # Only show this topic, or some of its partitions (orders:0,2-5); may be repeated
     --before(-B): string      # Number of offsets to show before the committed offset
     --after(-A): string       # Number of offsets to show from the committed offset on
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe or with -o json
+    --raw                     # Show the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr group peek json_style" # Spelling of values in JSON [default: readable]
     --output(-o): string@"nu-complete kr group peek output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2695,7 +2709,7 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
   ]
 
@@ -3617,7 +3631,7 @@ module completions {
     --partitioner: string@"nu-complete kr produce partitioner" # How a key selects its partition
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read one JSON object per line, as `kr consume -J` prints it
+    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
@@ -3693,7 +3707,7 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key
+    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
     --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
@@ -3768,7 +3782,7 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key
+    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
     --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
@@ -3807,6 +3821,51 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
+  ]
+
+  def "nu-complete kr resend output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Send dead letters back to their topics, or one record again
+  export extern "kr resend" [
+    --record: string          # Only send this record; if it is no dead letter, send it to its own topic
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --from: string            # Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
+    --where: string           # Only send records that match, such as `key == "a" && value.amount > 10`
+    --limit(-n): string       # Stop after N records
+    --to: string              # Send all records to this topic, whatever their headers name
+    --skip                    # Mark the records as done without sending them
+    --again                   # Include records that an earlier run has sent or skipped
+    --unconfirmed             # Only select records that an interrupted run may have sent
+    --group(-g): string       # Group that stores the progress
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr resend output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    topic: string             # Topic with the dead letters
   ]
 
   # List, check, register and delete the schemas of a schema registry
@@ -3866,6 +3925,10 @@ module completions {
     subject?: string          # List the versions of this subject
   ]
 
+  def "nu-complete kr schema show format" [] {
+    [ "avro" "protobuf" "json" ]
+  }
+
   def "nu-complete kr schema show output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3874,6 +3937,9 @@ module completions {
   export extern "kr schema show" [
     --text                    # Print only the text of the schema
     --deleted                 # Also find a version that is soft-deleted
+    --include(-I): path       # Directory with the files that a schema file refers to; may be repeated
+    --reference: string       # Take an import from the registry instead of a file; may be repeated
+    --type: string@"nu-complete kr schema show format" # Format of schema files [default: detected from name and content]
     --output(-o): string@"nu-complete kr schema show output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3897,7 +3963,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    schema: string            # SUBJECT for its latest version, SUBJECT@VERSION, or the id or GUID of a schema
+    schema: string            # SUBJECT for its latest version, SUBJECT@VERSION, the id or GUID of a schema, or a file
   ]
 
   def "nu-complete kr schema diff format" [] {
@@ -3981,7 +4047,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...schemas: string        # A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema
+    ...schemas: string        # A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema. - is standard input
   ]
 
   def "nu-complete kr schema register format" [] {
@@ -4023,7 +4089,7 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     subject: string           # Subject, such as orders-value for the values of the topic orders
-    file: path                # Schema file: Avro, Protobuf or JSON Schema
+    file: path                # Schema file: Avro, Protobuf or JSON Schema; - is standard input
   ]
 
   def "nu-complete kr schema delete output" [] {
@@ -6839,7 +6905,7 @@ module completions {
   export extern "kr migrate prepare" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -6905,7 +6971,7 @@ module completions {
   export extern "kr migrate check" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -6967,7 +7033,7 @@ module completions {
   export extern "kr migrate rehearse" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7055,7 +7121,7 @@ module completions {
   export extern "kr migrate gate controllers" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7119,7 +7185,7 @@ module completions {
   export extern "kr migrate gate brokers" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7183,7 +7249,7 @@ module completions {
   export extern "kr migrate gate dual-write" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7247,7 +7313,7 @@ module completions {
   export extern "kr migrate gate finalize" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7311,7 +7377,7 @@ module completions {
   export extern "kr migrate gate clean-up" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7375,7 +7441,7 @@ module completions {
   export extern "kr migrate gate rollback-hybrid" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7439,7 +7505,7 @@ module completions {
   export extern "kr migrate gate rollback-handover" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7503,7 +7569,7 @@ module completions {
   export extern "kr migrate gate rollback-zookeeper" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7565,7 +7631,7 @@ module completions {
     --interval: string        # Time between two checks
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7621,7 +7687,7 @@ module completions {
   export extern "kr migrate verify" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7669,7 +7735,7 @@ module completions {
   export extern "kr migrate post" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7723,7 +7789,7 @@ module completions {
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7770,7 +7836,7 @@ module completions {
   export extern "kr migrate plan" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7857,7 +7923,7 @@ module completions {
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7909,7 +7975,7 @@ module completions {
   export extern "kr migrate rollback epoch" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -7951,7 +8017,7 @@ module completions {
   export extern "kr migrate brief" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -8010,7 +8076,7 @@ module completions {
   export extern "kr migrate dry-run" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -8071,7 +8137,7 @@ module completions {
   export extern "kr migrate nightly" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -8132,7 +8198,7 @@ module completions {
     --output(-o): string@"nu-complete kr migrate watch form" # Output format
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file
@@ -8167,7 +8233,7 @@ module completions {
   export extern "kr migrate export" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
     --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
     --zk-tls-cert: path       # Client certificate, if it is not in the key file

@@ -31,6 +31,7 @@ const MOVE_REPLICAS: &[&str] = &["topic set-rf", "reassign run"];
 const OF_COMMANDS: &[(&[&str], &[&str])] = &[
     (CONSUME, &[READ_TOPIC]),
     (PRODUCE, &["Write on the topic"]),
+    (&["resend"], &[READ_GROUP, READ_TOPIC, "Write on the topic"]),
     (&["decode", "topic producers", "txn abort"], &[READ_TOPIC]),
     (&["topic create"], &["Create on the topic"]),
     (&["topic delete", "topic trim"], &[DELETE_TOPIC]),

@@ -36,6 +36,8 @@ mod recovery;
 mod regex;
 #[path = "dev/rehearse.rs"]
 mod rehearse;
+#[path = "dev/resend.rs"]
+mod resend;
 #[path = "dev/review.rs"]
 mod review;
 #[path = "dev/run.rs"]

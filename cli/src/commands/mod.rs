@@ -29,6 +29,7 @@ pub mod pulse;
 pub mod quorum;
 pub mod quota;
 pub mod reassign;
+pub mod resend;
 pub mod schema;
 pub mod throttle;
 pub mod token;
@@ -90,6 +91,8 @@ pub enum Command {
     Consume(consume::ConsumeArgs),
     /// Print the last records of topics and keep following
     Tail(consume::ConsumeArgs),
+    /// Send dead letters back to their topics, or one record again
+    Resend(resend::ResendArgs),
     /// List, check, register and delete the schemas of a schema registry
     #[command(subcommand, alias = "schemas")]
     Schema(schema::SchemaCommand),
@@ -201,6 +204,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
         | Command::Tail(_)
         | Command::Decode(_)
         | Command::Produce(_)
+        | Command::Resend(_)
         | Command::Tui(_) => run_to_the_end(command, context).await,
         command => {
             // These commands wait for an event until their timeout. All others only wait for responses.
@@ -290,6 +294,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
             Box::pin(consume::run(args, context)).await
         }
         Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
+        Command::Resend(args) => Box::pin(resend::run(&args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
         Command::Decode(args) if args.is_metadata_log() => {
             Box::pin(decode::metadata::run(&args, context)).await

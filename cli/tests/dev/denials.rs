@@ -19,6 +19,7 @@ produce spare
 consume orders
 consume orders -g audit -n 1 --commit
 consume orders --share queue -n 1
+resend orders --to spare --yes
 topic create copy --like orders
 topic add-partitions spare 2 --yes
 topic trim spare --to latest --yes

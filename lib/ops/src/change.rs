@@ -98,6 +98,8 @@ pub enum Change {
     DeleteGroups(Vec<DeletedGroup>),
     /// Removes members from a group, which keeps `remaining` others.
     RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize },
+    /// Sends records again, and stores the progress in a group.
+    ResendRecords(Resend),
     /// Aborts transactions with markers in their partitions.
     AbortTransactions(Vec<OpenTransaction>),
     /// Fences the producer of a transactional id, and aborts its transaction in these partitions if one is open.
@@ -261,6 +263,34 @@ pub struct RemovedMember {
     pub client: Option<(String, String)>,
     /// Number of its partitions.
     pub partitions: usize,
+}
+
+/// Records of a topic to send again.
+#[derive(Clone, Debug)]
+pub struct Resend {
+    /// Topic with the records.
+    pub source: String,
+    /// Group that stores the progress, if there is one.
+    pub group: Option<String>,
+    /// Topics that receive records.
+    pub targets: Vec<ResendTarget>,
+    /// Number of records that are only marked as done.
+    pub skipped: u64,
+}
+
+/// Topic that receives records again.
+#[derive(Clone, Debug)]
+pub struct ResendTarget {
+    /// Name of the topic.
+    pub topic: String,
+    /// Number of records.
+    pub records: u64,
+    /// Groups that are known to read the topic.
+    pub groups: Vec<String>,
+    /// True if no other group reads it.
+    pub knows_all_groups: bool,
+    /// Topics from which originals are read in place of dead letters.
+    pub originals: Vec<String>,
 }
 
 /// New level of a feature.

@@ -8,6 +8,7 @@
 //! - [`review`] determines the risk, warnings and refusals of every change.
 //! - [`manifest`] parses and compares cluster files. [`export`] and [`apply`] connect them to a cluster.
 //! - [`undo`], [`doctor`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
+//! - [`resend`] sends dead letters back.
 
 pub mod acl;
 pub mod apply;
@@ -28,6 +29,7 @@ pub mod observer;
 pub mod partition;
 pub mod reassign;
 pub mod report;
+pub mod resend;
 pub mod review;
 pub mod topic;
 pub mod topic_creation;

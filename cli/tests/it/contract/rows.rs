@@ -229,6 +229,7 @@ pub const ROWS: &[Row] = &[
     row("quota describe", Reads, "--user audit", "", ""),
     row("quota effective", Reads, "--user audit", "", ""),
     row("quota list", Reads, "", "", ""),
+    row("resend", LosesData, "orders --to payments", "orders --to payments -p 0,9", "nope"),
     row("quota set", Changes, "--user audit producer_byte_rate=5", "", ""),
     row("quota unset", Changes, "--user audit producer_byte_rate", "", ""),
     row("reassign cancel", LosesData, "--all", "", ""),

@@ -15,6 +15,7 @@ mod lockout;
 mod moves;
 mod nodes;
 pub mod read;
+mod resend;
 mod schemas;
 pub mod state;
 #[cfg(test)]
@@ -95,6 +96,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::RemoveMembers { group, members, remaining } => {
             groups::remove_members(group, members, *remaining)
         }
+        Change::ResendRecords(records) => resend::send(records, review),
         Change::AbortTransactions(open) => transactions::abort(open, review),
         Change::FenceProducer { transactional_id, producer_id, is_open, partitions } => {
             transactions::fence(transactional_id, *producer_id, *is_open, partitions)

@@ -1,0 +1,287 @@
+//! `kr resend`: sends dead letters back to the topics that their headers name, or one record again.
+//!
+//! [`kr_ops::resend`] selects and sends the records. This file adds `--where`, `--rate` and interrupts.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kr_client::{ConsumedRecord, StopBefore};
+use kr_ops::change::Resend;
+use kr_ops::resend::plan::{self, ResendPlan};
+use kr_ops::resend::send::Resender;
+use kr_ops::resend::tally::Tally;
+use kr_ops::resend::{Destination, History, ResendRequest, Scope};
+use kr_ops::topic::partition_set::PartitionSet;
+use kr_records::filter::Filter;
+use kr_records::notice;
+use kr_records::rate::{Rate, RateLimiter, parse_rate};
+use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
+use kr_wire::ids::{Offset, PartitionId};
+
+use crate::commands::prelude::*;
+use crate::record_options::window::{self, Until, Window};
+use crate::signals;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr resend orders-dlt --dry-run
+  kr resend orders-dlt --where 'header(\"kafka_dlt-exception-message\") contains \"timeout\"'
+  kr resend connect-errors --to orders --rate 100 --yes
+  kr resend orders --record 3:1842";
+
+/// Arguments of `kr resend`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ResendArgs {
+    /// Topic with the dead letters
+    #[arg(value_name = "TOPIC")]
+    topic: String,
+    /// Only send this record; if it is no dead letter, send it to its own topic
+    #[arg(long, value_name = "PARTITION:OFFSET", value_parser = parse_record)]
+    #[arg(conflicts_with_all = ["partitions", "from", "until", "condition", "limit"])]
+    record: Option<(PartitionId, Offset)>,
+    /// Only read these partitions, such as 0,2,4-7; may be repeated
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
+    partitions: Vec<PartitionSet>,
+    /// Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
+    from: Option<String>,
+    /// Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
+    until: Option<String>,
+    /// Only send records that match, such as `key == "a" && value.amount > 10`
+    #[arg(long = "where", value_name = "EXPR")]
+    condition: Option<String>,
+    /// Stop after N records
+    #[arg(short = 'n', long, value_name = "N")]
+    limit: Option<u64>,
+    /// Send all records to this topic, whatever their headers name
+    #[arg(long, value_name = "TOPIC")]
+    to: Option<String>,
+    /// Mark the records as done without sending them
+    #[arg(long, conflicts_with_all = ["to", "again", "rate"])]
+    skip: bool,
+    /// Include records that an earlier run has sent or skipped
+    #[arg(long)]
+    again: bool,
+    /// Only select records that an interrupted run may have sent
+    #[arg(long, conflicts_with = "again")]
+    unconfirmed: bool,
+    /// Group that stores the progress
+    #[arg(short = 'g', long, value_name = "GROUP", default_value = "kr-resend")]
+    group: String,
+    /// Maximum rate per second: 100 for records, 1MiB for bytes
+    #[arg(long, value_name = "RATE", value_parser = parse_rate)]
+    rate: Option<Rate>,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+fn parse_record(text: &str) -> Result<(PartitionId, Offset), String> {
+    let numbers =
+        text.split_once(':').and_then(|(id, offset)| Some((id.parse().ok()?, offset.parse().ok()?)));
+    let valid = numbers.filter(|(id, offset)| *id >= 0 && *offset >= 0);
+    let record = valid.map(|(id, offset)| (PartitionId(id), Offset(offset)));
+    record.ok_or_else(|| "use a partition and an offset, such as 3:1842".to_owned())
+}
+
+impl ResendArgs {
+    fn request(&self, now: Timestamp) -> Result<ResendRequest, CliError> {
+        if self.record.is_none() && self.to.as_ref() == Some(&self.topic) {
+            return Err(CliError::usage(
+                "--to names the topic that is read, so each run would send the copies again",
+            )
+            .hint("select one record with --record"));
+        }
+        let window = self.from.as_deref().map(|text| window::parse(text, now)).transpose()?;
+        let until = self.until.as_deref().map(|text| window::parse_until(text, now)).transpose()?;
+        let (start, until) =
+            (window.map(|window| window.start), until.or(window.and_then(|window| window.until)));
+        start.map(|start| Window { start, until }.checked()).transpose()?;
+        let stop = match until {
+            Some(Until::Offset(offset)) => Some(StopBefore::Offset(Offset(offset))),
+            Some(Until::Timestamp(ms)) => Some(StopBefore::Timestamp(ms)),
+            Some(Until::End) | None => None,
+        };
+        Ok(ResendRequest {
+            topic: self.topic.as_str().into(),
+            scope: match self.record {
+                Some((partition, offset)) => Scope::Record(partition, offset),
+                None => Scope::Range { partitions: self.partitions.clone(), start, stop, limit: self.limit },
+            },
+            history: match (self.again, self.unconfirmed) {
+                (true, _) => History::Any,
+                (_, true) => History::Unconfirmed,
+                _ => History::Unsent,
+            },
+            destination: match &self.to {
+                Some(topic) => Destination::Topic(topic.as_str().into()),
+                None if self.skip => Destination::Skip,
+                None => Destination::Origin,
+            },
+            group: self.group.clone(),
+        })
+    }
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct ResendRow {
+    /// Topic that receives the records; null for skipped records.
+    topic: Option<String>,
+    /// Number of records.
+    records: u64,
+    /// Groups that are known to read the topic. Each of them processes the records.
+    groups: Vec<String>,
+    /// False if other groups may read the topic too.
+    knows_all_groups: bool,
+    /// Topics from which originals are read in place of the dead letters of share groups.
+    originals: Vec<String>,
+}
+
+impl Item for ResendRow {
+    const KIND: &'static str = "kr.resend/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("TOPIC", |row| Cell::text_or_dash(row.topic.as_ref())),
+        ("RECORDS", |row| Cell::number(row.records)),
+        ("GROUPS", |row| {
+            Cell::list(
+                row.groups.iter().map(String::as_str).chain((!row.knows_all_groups).then_some("unknown")),
+            )
+        }),
+        ("RESULT", |row| Cell::done(if row.topic.is_some() { "sent" } else { "skipped" })),
+    ];
+    const IF_EMPTY: &str = "no records to send";
+}
+
+published!(ResendRow, "resend");
+
+/// Returns a row for each target that has records in the tally.
+fn rows(resend: &Resend, tally: &Tally) -> Vec<ResendRow> {
+    let row = |(topic, records): (&Option<Arc<str>>, &u64)| {
+        let target = resend.targets.iter().find(|target| topic.as_deref() == Some(&target.topic));
+        ResendRow {
+            topic: topic.as_deref().map(str::to_owned),
+            records: *records,
+            groups: target.map(|target| target.groups.clone()).unwrap_or_default(),
+            knows_all_groups: target.is_none_or(|target| target.knows_all_groups),
+            originals: target.map(|target| target.originals.clone()).unwrap_or_default(),
+        }
+    };
+    tally.records.iter().map(row).collect()
+}
+
+/// Runs `kr resend`.
+pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let (mut plan, resend, reviewed) = tokio::select! {
+        prepared = prepare(args, context) => prepared?,
+        () = signals::interrupted() => return Ok(Exit::INTERRUPTED),
+    };
+    let failures = plan.tally.take_failures();
+    let report = Report { failures, ..Report::of(rows(&resend, &plan.tally)) };
+    if !report.items.is_empty() && !args.change.dry_run && !args.change.confirm.yes {
+        // The user should know before answering which records are left out.
+        report.failures.iter().for_each(|failure| context.warn(&format!("warning: {}", failure.message)));
+    }
+    let is_stopped = std::cell::Cell::new(false);
+    let exit = change::make(context, &reviewed, &args.change, report, async |context, report| {
+        let mut resender = Resender::new(&context.client().await?, plan, context.global.timeout);
+        let sent = send(&mut resender, args.rate, &is_stopped).await;
+        warn_of_notices(&resender.tally, context);
+        report.items = rows(&resend, &resender.tally);
+        report.failures.extend(resender.tally.take_failures());
+        report.failures.extend(sent.err().as_ref().map(Failure::of_command));
+        Ok(None)
+    })
+    .await?;
+    Ok(if is_stopped.get() { Exit::INTERRUPTED } else { exit })
+}
+
+/// Selects the records, and reviews the change.
+async fn prepare(
+    args: &ResendArgs,
+    context: &mut Context,
+) -> Result<(ResendPlan, Resend, change::Reviewed), CliError> {
+    let now = Timestamp::now();
+    let request = args.request(now)?;
+    let parse = |text: &str| {
+        Filter::parse(text, now).map_err(|error| CliError::usage(format!("--where {text}: {error}")))
+    };
+    let filter = args.condition.as_deref().map(parse).transpose()?;
+    let has_fields = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
+    let registry = if has_fields { context.registry()? } else { None };
+    let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });
+    let client = context.client().await?;
+    let matches = async |record: &ConsumedRecord| match &filter {
+        Some(filter) => test(filter, &mut decoder, record).await,
+        None => Ok(true),
+    };
+    let plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
+    warn_of_notices(&plan.tally, context);
+    if plan.tally.done_before > 0 {
+        let records = counted(plan.tally.done_before, "record");
+        context.note(&format!(
+            "left out {records} that earlier runs have sent or skipped; --again includes them"
+        ));
+    }
+    if plan.tally.copies > 0 {
+        let letters = counted(plan.tally.copies, "dead letter");
+        context.warn(&format!(
+            "warning: cannot read the originals of {letters}, so only key and value are sent"
+        ));
+    }
+    if decoder.has_skipped_frames() {
+        context.warn(
+            "warning: values start with a schema id, but --where has no schema registry to decode them",
+        );
+    }
+    let resend = plan.describe(&client).await;
+    let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
+    Ok((plan, resend, reviewed))
+}
+
+/// Tests a record. Unlike `kr consume`, it does not select one that might match if it could be decoded.
+async fn test(
+    filter: &Filter,
+    decoder: &mut RecordDecoder,
+    record: &ConsumedRecord,
+) -> Result<bool, Box<Failure>> {
+    let (view, fields) = (record.borrow(), filter.fields());
+    while let Some(schema) = decoder.missing(&view, fields) {
+        decoder.load(schema).await.map_err(|error| Failure::of_registry("schema registry", &error))?;
+    }
+    let decoded = decoder.decode(&view, fields);
+    match (
+        filter.holds(&view, decoded),
+        RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure()),
+    ) {
+        (true, Some(why)) => {
+            Err(Box::new(Failure::new("NOT_DECODED", &*record.topic, format!("cannot test --where: {why}"))))
+        }
+        (holds, _) => Ok(holds),
+    }
+}
+
+/// Sends the records. After an interrupt, the current round gets a short time to end.
+async fn send(
+    resender: &mut Resender,
+    rate: Option<Rate>,
+    is_stopped: &std::cell::Cell<bool>,
+) -> Result<(), CliError> {
+    let mut limiter = rate.map(RateLimiter::new);
+    let pause = |bytes| limiter.as_mut().map_or(Duration::ZERO, |limiter| limiter.pause(bytes));
+    let mut sending = pin!(resender.run(pause, is_stopped));
+    tokio::select! {
+        sent = &mut sending => return Ok(sent?),
+        () = signals::interrupted() => is_stopped.set(true),
+    }
+    signals::leave(sending).await;
+    Err(CliError::new(Kind::Interrupted, "interrupted").hint("repeat the command to send the other records"))
+}
+
+fn warn_of_notices(tally: &Tally, context: &mut Context) {
+    for (partition, found) in &tally.notices {
+        context.warn(&format!("warning: {}", notice::describe(partition, found)));
+    }
+}

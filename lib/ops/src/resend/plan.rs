@@ -1,0 +1,235 @@
+//! Reads the topic and selects the records to send. Changes nothing, and keeps only their offsets in memory.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use kr_client::admin::{AclOperation, OffsetSpec, TopicPartition};
+use kr_client::{Client, ConsumedRecord, ReadPlan, StartAt, StopBefore};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::Offset;
+
+use super::originals::Originals;
+use super::progress::{Mark, Progress};
+use super::route::Router;
+use super::source::{Letter, Source};
+use super::tally::Tally;
+use super::{Destination, History, ResendRequest, Scope, headers};
+use crate::change::{Resend, ResendTarget};
+use crate::denied;
+use crate::error::{Kind, OpsError};
+use crate::group::changeable::find_changeable_groups;
+use crate::report::{Failure, successes};
+use crate::topic::partition_set::unknown_partition;
+use crate::topic::usage::known_readers;
+
+/// Records that a run sends.
+#[derive(Debug)]
+pub struct ResendPlan {
+    /// Number of records for each target, and the records that cannot be sent.
+    pub tally: Tally,
+    /// Group that stores the progress; `None` for a single record that is no dead letter.
+    pub(super) group: Option<String>,
+    pub(super) partitions: BTreeMap<TopicPartition, PartitionPlan>,
+    pub(super) router: Router,
+    topic: Arc<str>,
+}
+
+/// Selected records and progress of one partition.
+#[derive(Debug)]
+pub(super) struct PartitionPlan {
+    /// Progress that the group has.
+    pub stored: Progress,
+    /// Progress to store next.
+    pub progress: Progress,
+    /// Offsets of the selected records, marked as unconfirmed.
+    pub selected: Progress,
+}
+
+/// Selects the records for which `matches` returns true. Its error is the reason why it cannot test a record.
+pub async fn plan(
+    client: &Client,
+    request: &ResendRequest,
+    is_dry_run: bool,
+    mut matches: impl AsyncFnMut(&ConsumedRecord) -> Result<bool, Box<Failure>>,
+) -> Result<ResendPlan, OpsError> {
+    let mut tally = Tally::default();
+    let partitions = partitions(client, request, &mut tally.failures).await?;
+    let group = uses_group(client, request).await?.then(|| request.group.clone());
+    let partitions = read_progress(client, group.as_deref(), partitions, is_dry_run, &mut tally).await?;
+    let mut source = Source::new(client, partitions.iter().map(|part| read_plan(request, part)).collect());
+    let router = Router::new(client, request, is_dry_run);
+    let mut plan = ResendPlan { tally, group, partitions, router, topic: Arc::clone(&request.topic) };
+    let mut left = match request.scope {
+        Scope::Range { limit: Some(limit), .. } => usize::try_from(limit).unwrap_or(usize::MAX),
+        _ => usize::MAX,
+    };
+    while left > 0
+        && let Some((partition, letters)) = source.next(&mut plan.tally).await?
+    {
+        let Some(part) = plan.partitions.get_mut(&partition) else { continue };
+        let mut selected = Vec::new();
+        for letter in letters {
+            if !is_open(&letter, request, part, &mut plan.tally) {
+                continue;
+            }
+            match matches(&letter.record).await {
+                Ok(true) => selected.push(letter),
+                Ok(false) => {}
+                Err(reason) => plan.tally.fail(&letter.record, *reason),
+            }
+        }
+        for (letter, record) in plan.router.route(selected, &mut plan.tally).await?.into_iter().take(left) {
+            part.selected.set(letter.offsets, Mark::Unconfirmed);
+            *plan.tally.records.entry(record.map(|record| record.topic)).or_default() += 1;
+            left -= 1;
+        }
+    }
+    Ok(plan)
+}
+
+/// Returns the selected partitions.
+async fn partitions(
+    client: &Client,
+    request: &ResendRequest,
+    failures: &mut Vec<Failure>,
+) -> Result<Vec<TopicPartition>, OpsError> {
+    let mut selected = Vec::new();
+    for (_, topic) in client.describe_topics(&[&request.topic]).await? {
+        let topic = topic?;
+        let named = |id| TopicPartition::new(Arc::clone(&request.topic), id);
+        let ids = topic.partitions.iter().map(|partition| partition.id);
+        match &request.scope {
+            Scope::Record(id, _) if ids.clone().any(|known| known == *id) => selected.push(named(*id)),
+            Scope::Record(id, _) => {
+                return Err(as_error(unknown_partition(&named(*id), topic.partitions.len())));
+            }
+            Scope::Range { partitions: sets, .. } => {
+                failures.extend(sets.iter().filter_map(|set| set.missing(&topic)));
+                let is_wanted = |id: &_| sets.is_empty() || sets.iter().any(|set| set.contains(*id));
+                selected.extend(ids.filter(is_wanted).map(named));
+            }
+        }
+    }
+    Ok(selected)
+}
+
+fn as_error(failure: Failure) -> OpsError {
+    failure.hint.into_iter().fold(OpsError::new(failure.kind, failure.message), OpsError::hint)
+}
+
+/// Returns false for a single record that is no dead letter or stays in its topic. The group would only add a false lag.
+async fn uses_group(client: &Client, request: &ResendRequest) -> Result<bool, OpsError> {
+    let Scope::Record(partition, offset) = request.scope else { return Ok(true) };
+    let partition = TopicPartition::new(Arc::clone(&request.topic), partition);
+    let wanted = BTreeMap::from([(partition.clone(), BTreeSet::from([offset]))]);
+    let found = Originals::read(client, wanted).await;
+    let record = found.at(&partition, offset).map_err(|failure| as_error(*failure))?;
+    Ok(match &request.destination {
+        Destination::Skip => true,
+        Destination::Topic(topic) if *topic == request.topic => false,
+        _ => headers::origin(&record.headers, &request.topic).is_some(),
+    })
+}
+
+/// Returns the progress of the partitions that can be read. Fails if the group cannot store it.
+async fn read_progress(
+    client: &Client,
+    group: Option<&str>,
+    partitions: Vec<TopicPartition>,
+    is_dry_run: bool,
+    tally: &mut Tally,
+) -> Result<BTreeMap<TopicPartition, PartitionPlan>, OpsError> {
+    let mut committed = BTreeMap::new();
+    if let Some(group) = group {
+        let (groups, verb) = ([group.to_owned()], "store the progress in");
+        if let Some(failure) = find_changeable_groups(client, &groups, verb, None).await.1.pop() {
+            return Err(as_error(failure.hint("select another group with -g")));
+        }
+        if is_dry_run {
+            denied::groups(client, &groups, AclOperation::Read, verb)
+                .await
+                .into_iter()
+                .try_for_each(|(_, denial)| denial)?;
+        }
+        committed = client.committed_offsets(group).await?;
+    }
+    let starts: Vec<_> = partitions.into_iter().map(|partition| (partition, OffsetSpec::Earliest)).collect();
+    let starts =
+        successes(client.offsets(&starts, IsolationLevel::ReadUncommitted).await, &mut tally.failures);
+    let mut plans = BTreeMap::new();
+    for (partition, start) in starts {
+        let stored = Progress::of(committed.get(&partition));
+        let mut progress = stored.clone();
+        progress.set(Offset::ZERO..start.offset.unwrap_or(Offset::ZERO), Mark::Done);
+        plans.insert(partition, PartitionPlan { stored, progress, selected: Progress::of(None) });
+    }
+    Ok(plans)
+}
+
+fn read_plan(request: &ResendRequest, (partition, part): (&TopicPartition, &PartitionPlan)) -> ReadPlan {
+    let (start, stop) = match request.scope {
+        Scope::Record(_, offset) => (StartAt::Offset(offset), Some(StopBefore::Offset(offset + 1))),
+        Scope::Range { start: Some(start), stop, .. } => (start, stop),
+        Scope::Range { stop, .. } if request.history == History::Any => (StartAt::Earliest, stop),
+        Scope::Range { stop, .. } => (StartAt::Offset(part.progress.start()), stop),
+    };
+    ReadPlan { topic_partition: partition.clone(), start, to_the_end: true, stop }
+}
+
+/// Returns true if the results of earlier runs allow to select a record.
+fn is_open(letter: &Letter, request: &ResendRequest, part: &mut PartitionPlan, tally: &mut Tally) -> bool {
+    let mark = part.progress.mark(letter.record.offset);
+    if mark == Mark::Done {
+        // A run for one record has not seen the offsets around it.
+        part.progress.set(letter.offsets.clone(), Mark::Done);
+    }
+    let reason = match (request.history, mark) {
+        (History::Any, _) | (History::Unsent, Mark::New) | (History::Unconfirmed, Mark::Unconfirmed) => {
+            return true;
+        }
+        (History::Unconfirmed, _) => return false,
+        (History::Unsent, Mark::Unconfirmed) => Failure::new(
+            "UNCONFIRMED",
+            &*request.topic,
+            "an earlier run ended before the broker confirmed the write",
+        )
+        .hint(super::send::UNCONFIRMED_HINT),
+        (History::Unsent, Mark::Done) if matches!(request.scope, Scope::Record(..)) => {
+            let message = format!("it was sent or skipped before, according to group \"{}\"", request.group);
+            let failure = Failure::new("ALREADY_SENT", &*request.topic, message);
+            Failure { kind: Kind::Refused, ..failure.hint("repeat it with --again") }
+        }
+        (History::Unsent, Mark::Done) => {
+            tally.done_before += 1;
+            return false;
+        }
+    };
+    tally.fail(&letter.record, reason);
+    false
+}
+
+impl ResendPlan {
+    /// Describes the plan for the review, with the groups that read its targets.
+    pub async fn describe(&self, client: &Client) -> Resend {
+        let names: Vec<&str> = self.tally.records.keys().filter_map(Option::as_deref).collect();
+        let (readers, knows_all) =
+            if names.is_empty() { (Vec::new(), true) } else { known_readers(client, &names).await };
+        let target = |(topic, records): (&Option<Arc<str>>, &u64)| {
+            let topic = topic.as_ref()?;
+            let groups = readers.iter().filter(|reader| reader.topics().contains(&**topic));
+            Some(ResendTarget {
+                topic: topic.to_string(),
+                records: *records,
+                groups: groups.map(|reader| reader.group.id.clone()).collect(),
+                knows_all_groups: knows_all,
+                originals: self.tally.originals.get(topic).into_iter().flatten().cloned().collect(),
+            })
+        };
+        Resend {
+            source: self.topic.to_string(),
+            group: self.group.clone(),
+            targets: self.tally.records.iter().filter_map(target).collect(),
+            skipped: self.tally.records.get(&None).copied().unwrap_or(0),
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! Converts dead letters to the records for their targets.
+//!
+//! Anyone who writes to the dead-letter topic can name a target. So a target must exist, and must not be a topic in
+//! which Kafka or an application keeps its state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use kr_client::admin::{AclOperation, TopicPartition};
+use kr_client::{Client, ConsumedRecord, Error, NewRecord};
+use kr_kafka::topic_name;
+use kr_wire::ids::{Offset, PartitionId};
+
+use super::headers::{self, Origin, Writer};
+use super::originals::{NOT_FOUND, Originals};
+use super::source::Letter;
+use super::tally::Tally;
+use super::{Destination, ResendRequest, Scope};
+use crate::denied;
+use crate::error::Kind;
+use crate::manifest::is_reserved_topic;
+use crate::report::{Failure, failures};
+use crate::topic::internal::application_of;
+
+/// Advice for records that cannot be sent.
+const SKIP_HINT: &str = "to leave records behind, select them with --record or --where, and add --skip";
+
+/// Maximum number of topics that are looked up.
+const TOPICS_MAX: usize = 1_000;
+
+/// Dead letter with the record to send; `None` if it is skipped.
+pub type Routed = (Letter, Option<NewRecord>);
+
+/// Finds the targets of records.
+#[derive(Debug)]
+pub struct Router {
+    client: Client,
+    destination: Destination,
+    /// Topic for records without an origin.
+    own_topic: Option<Arc<str>>,
+    is_dry_run: bool,
+    /// Number of partitions of each topic that was looked up, or the reason why it cannot be used.
+    topics: BTreeMap<Arc<str>, Result<usize, Box<Failure>>>,
+}
+
+impl Router {
+    /// Creates a router. For a dry run, it also predicts the targets that the brokers would deny.
+    pub fn new(client: &Client, request: &ResendRequest, is_dry_run: bool) -> Self {
+        Self {
+            client: client.clone(),
+            destination: request.destination.clone(),
+            own_topic: matches!(request.scope, Scope::Record(..)).then(|| Arc::clone(&request.topic)),
+            is_dry_run,
+            topics: BTreeMap::new(),
+        }
+    }
+
+    /// Rejects all later records for a target.
+    pub fn close(&mut self, target: Arc<str>, reason: Failure) {
+        self.topics.insert(target, Err(Box::new(reason)));
+    }
+
+    /// Returns the records that can be sent, in their order. The others fail in the tally.
+    pub async fn route(&mut self, letters: Vec<Letter>, tally: &mut Tally) -> Result<Vec<Routed>, Error> {
+        if self.destination == Destination::Skip {
+            return Ok(letters.into_iter().map(|letter| (letter, None)).collect());
+        }
+        let mut accepted = Vec::new();
+        let mut wanted: BTreeMap<TopicPartition, BTreeSet<Offset>> = BTreeMap::new();
+        for letter in letters {
+            let origin = headers::origin(&letter.record.headers, &letter.record.topic);
+            let target = self.target(&letter.record, origin.as_ref()).await?;
+            if let Some((partition, offset)) =
+                origin.as_ref().and_then(position_of_original).filter(|_| target.is_ok())
+            {
+                wanted.entry(partition).or_default().insert(offset);
+            }
+            match target {
+                Ok(target) => accepted.push((letter, origin, target)),
+                Err(reason) => tally.fail(&letter.record, *reason),
+            }
+        }
+        let originals = Originals::read(&self.client, wanted).await;
+        let mut routed = Vec::new();
+        for (letter, origin, target) in accepted {
+            match new_record(&letter.record, origin.as_ref(), target, &originals, tally) {
+                Ok(record) => routed.push((letter, Some(record))),
+                Err(reason) => tally.fail(&letter.record, *reason),
+            }
+        }
+        Ok(routed)
+    }
+
+    /// Returns the target of a record.
+    async fn target(
+        &mut self,
+        record: &ConsumedRecord,
+        origin: Option<&Origin>,
+    ) -> Result<Result<Target, Box<Failure>>, Error> {
+        let (topic, is_named_by_user) = match (&self.destination, origin, &self.own_topic) {
+            (Destination::Topic(topic), ..) | (_, None, Some(topic)) => (Arc::clone(topic), true),
+            (_, Some(origin), _) => (Arc::clone(&origin.topic), false),
+            (_, None, None) => {
+                let reason =
+                    Failure::new("NO_ORIGIN", &*record.topic, "no header names the topic to send it to");
+                return Ok(Err(Box::new(
+                    reason.hint("name a topic with --to, or leave such records behind with --skip"),
+                )));
+            }
+        };
+        // Headers must not make the command read an internal topic either.
+        let read = origin.filter(|origin| origin.writer == Writer::ShareGroup && origin.topic != topic);
+        let checked =
+            [(&topic, is_named_by_user)].into_iter().chain(read.map(|origin| (&origin.topic, false)));
+        for (name, is_named_by_user) in checked {
+            if let Some(reason) = refusal(name, is_named_by_user) {
+                return Ok(Err(Box::new(reason)));
+            }
+        }
+        let partition = match origin {
+            _ if topic == record.topic => Some(record.partition),
+            Some(origin) if origin.topic == topic => origin.partition,
+            _ => None,
+        };
+        Ok(self.partitions(&topic).await?.map(|count| {
+            let exists =
+                |partition: &PartitionId| usize::try_from(partition.0).is_ok_and(|index| index < count);
+            Target { topic, partition: partition.filter(exists) }
+        }))
+    }
+
+    /// Returns the number of partitions of a target.
+    async fn partitions(&mut self, topic: &Arc<str>) -> Result<Result<usize, Box<Failure>>, Error> {
+        if let Some(known) = self.topics.get(topic) {
+            return Ok(known.clone());
+        }
+        if self.topics.len() >= TOPICS_MAX {
+            let message = format!("the headers name more than {TOPICS_MAX} topics");
+            return Ok(Err(Box::new(Failure::new("TOO_MANY_TARGETS", "", message))));
+        }
+        let mut found = Ok(0);
+        for (name, described) in self.client.describe_topics(&[topic]).await? {
+            found = described
+                .map(|topic| topic.partitions.len())
+                .map_err(|error| Box::new(Failure::of(name, &error)));
+        }
+        if self.is_dry_run && found.is_ok() {
+            let denied = denied::topics(&self.client, &[topic], AclOperation::Write, "write to").await;
+            found = failures(denied).pop().map_or(found, |denial| Err(Box::new(denial)));
+        }
+        self.topics.insert(Arc::clone(topic), found.clone());
+        Ok(found)
+    }
+}
+
+/// Place to which a record is sent. Without a partition, its key selects one.
+struct Target {
+    topic: Arc<str>,
+    partition: Option<PartitionId>,
+}
+
+/// Returns the reason why a topic must not be used, if there is one.
+fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
+    let refused = |owner: &str| {
+        let message = format!("\"{topic}\" is an internal topic of {owner}");
+        Failure { kind: Kind::Refused, ..Failure::new("INTERNAL_TOPIC", topic, message) }
+    };
+    if topic_name::is_internal(topic) {
+        return Some(refused("Kafka").hint(SKIP_HINT));
+    }
+    let owner = match topic {
+        _ if is_named_by_user => None,
+        "_schemas" => Some("the schema registry"),
+        _ if is_reserved_topic(topic) => Some("Kafka or its provider"),
+        _ => application_of(topic),
+    };
+    Some(
+        refused(owner?)
+            .hint("if records belong there, select them with --where, and name the topic with --to"),
+    )
+}
+
+/// Returns the position of the record that replaces the dead letter of a share group.
+fn position_of_original(origin: &Origin) -> Option<(TopicPartition, Offset)> {
+    let partition = TopicPartition::new(Arc::clone(&origin.topic), origin.partition?);
+    (origin.writer == Writer::ShareGroup).then_some((partition, origin.offset?))
+}
+
+/// Builds the record for the target. It gets the time of sending, because retention could delete an old one at once.
+fn new_record(
+    letter: &ConsumedRecord,
+    origin: Option<&Origin>,
+    Target { topic, partition }: Target,
+    originals: &Originals,
+    tally: &mut Tally,
+) -> Result<NewRecord, Box<Failure>> {
+    let mut headers = letter.headers.clone();
+    headers.retain(|header| !origin.is_some_and(|origin| origin.writer.owns(header)));
+    let (key, value) = (letter.key.clone(), letter.value.clone());
+    let record = NewRecord { topic, partition, key, value, headers, timestamp_ms: None };
+    let Some(origin) = origin.filter(|origin| origin.writer == Writer::ShareGroup) else { return Ok(record) };
+    let original = match position_of_original(origin) {
+        Some((partition, offset)) => originals.at(&partition, offset),
+        None => {
+            Err(Box::new(Failure::new(NOT_FOUND, &*origin.topic, "no header has its partition and offset")))
+        }
+    };
+    let has_payload = letter.key.is_some() || letter.value.is_some();
+    match original {
+        // The offset has another record if the topic was created again.
+        Ok(original) if !has_payload || (&original.key, &original.value) == (&letter.key, &letter.value) => {
+            tally.originals.entry(Arc::clone(&record.topic)).or_default().insert(origin.topic.to_string());
+            let ConsumedRecord { key, value, headers, .. } = original.clone();
+            Ok(NewRecord { key, value, headers, ..record })
+        }
+        Err(reason) if !has_payload => {
+            let message = format!(
+                "the dead letter has no payload, and the original cannot be read: {}",
+                reason.message
+            );
+            let hint = reason.hint.clone().or_else(|| Some(SKIP_HINT.to_owned()));
+            Err(Box::new(Failure { message, hint, ..*reason }))
+        }
+        _ => {
+            tally.copies += 1;
+            Ok(record)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::refusal;
+
+    #[test]
+    fn only_the_user_can_name_the_internal_topic_of_an_application() {
+        let is_refused =
+            |topic| [false, true].map(|is_named_by_user| refusal(topic, is_named_by_user).is_some());
+        assert_eq!(is_refused("__consumer_offsets"), [true, true]);
+        for topic in ["_schemas", "__amazon_msk_canary", "connect-configs", "shop-counts-changelog"] {
+            assert_eq!(is_refused(topic), [true, false], "{topic}");
+        }
+        assert_eq!(is_refused("orders"), [false, false]);
+    }
+}

@@ -1,0 +1,218 @@
+//! Sends the records of a plan, in rounds.
+//!
+//! ```text
+//! commit the round as unconfirmed ─► produce it ─► commit the result of each record
+//! ```
+//! So a run that is killed leaves records unconfirmed, and no later run repeats them unasked. A transaction would not
+//! achieve this: consumers read aborted records too, unless they use `read_committed`.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::admin::TopicPartition;
+use kr_client::{
+    Client, Error, ErrorClass, ErrorCode, Producer, ProducerOptions, ReadPlan, StartAt, StopBefore,
+};
+
+use super::plan::{PartitionPlan, ResendPlan};
+use super::progress::{Mark, Progress};
+use super::route::{Routed, Router};
+use super::source::Source;
+use super::tally::Tally;
+use crate::report::Failure;
+
+/// Advice for records that may have been sent.
+pub(super) const UNCONFIRMED_HINT: &str = "check the target, then send such records with --unconfirmed, or mark them as done with --unconfirmed --skip";
+
+/// Run that sends the records of a plan.
+pub struct Resender {
+    /// Results so far.
+    pub tally: Tally,
+    client: Client,
+    producer: Producer,
+    plan: ResendPlan,
+}
+
+impl Resender {
+    /// Creates a run. `timeout` limits the retries of each record.
+    pub fn new(client: &Client, plan: ResendPlan, timeout: Option<Duration>) -> Self {
+        let defaults = ProducerOptions::default();
+        let options =
+            ProducerOptions { delivery_timeout: timeout.unwrap_or(defaults.delivery_timeout), ..defaults };
+        Self {
+            tally: Tally::default(),
+            client: client.clone(),
+            producer: Producer::new(client, options),
+            plan,
+        }
+    }
+
+    /// Sends the records, or ends after the current round if `is_stopped` is set. `pause` returns the time to wait before
+    /// a record of a size in bytes.
+    pub async fn run(
+        &mut self,
+        mut pause: impl FnMut(usize) -> Duration,
+        is_stopped: &Cell<bool>,
+    ) -> Result<(), Error> {
+        let mut source =
+            Source::new(&self.client, self.plan.partitions.iter().filter_map(read_plan).collect());
+        'source: while let Some((partition, mut letters)) = source.next(&mut self.tally).await? {
+            let Some(part) = self.plan.partitions.get(&partition) else { continue };
+            letters.retain(|letter| part.selected.mark(letter.record.offset) == Mark::Unconfirmed);
+            let mut routed = self.plan.router.route(letters, &mut self.tally).await?;
+            // A truncated log can have other records at the same offsets.
+            let confirmed = &self.plan.tally.records;
+            routed.retain(|(_, record)| {
+                confirmed.contains_key(&record.as_ref().map(|record| Arc::clone(&record.topic)))
+            });
+            let mut round = Vec::new();
+            // The pause comes between rounds, because the records of a round are unconfirmed until it ends.
+            for next in routed.into_iter().map(Some).chain([None]) {
+                let record = next.as_ref().and_then(|(_, record)| record.as_ref());
+                let wait = record.map_or(Duration::ZERO, |record| pause(record.size()));
+                if next.is_none() || !wait.is_zero() {
+                    let due = tokio::time::Instant::now() + wait;
+                    if is_stopped.get() {
+                        return Ok(());
+                    }
+                    if let Err(failure) = self.send_round(&partition, std::mem::take(&mut round)).await {
+                        self.tally.failures.push(*failure);
+                        source.finish(&partition);
+                        continue 'source;
+                    }
+                    tokio::time::sleep_until(due).await;
+                }
+                round.extend(next);
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends records of one partition. Fails if the progress cannot be stored.
+    async fn send_round(
+        &mut self,
+        partition: &TopicPartition,
+        round: Vec<Routed>,
+    ) -> Result<(), Box<Failure>> {
+        let Some(part) = self.plan.partitions.get_mut(partition).filter(|_| !round.is_empty()) else {
+            return Ok(());
+        };
+        let store =
+            self.plan.group.as_deref().map(|group| ProgressStore { client: &self.client, group, partition });
+        let before = part.progress.clone();
+        for (letter, _) in &round {
+            part.progress.set(letter.offsets.clone(), Mark::Unconfirmed);
+        }
+        if let Some(store) = &store {
+            store.check(part).await?;
+            store.commit(part).await?;
+        }
+        let mut deliveries = Vec::new();
+        for (letter, record) in round {
+            let target = record.as_ref().map(|record| Arc::clone(&record.topic));
+            let delivery = match record {
+                Some(record) => Some(self.producer.send(record).await),
+                None => None,
+            };
+            deliveries.push((letter, target, delivery));
+        }
+        for (letter, target, delivery) in deliveries {
+            let error = match delivery {
+                Some(Ok(delivery)) => delivery.await.err(),
+                Some(Err(error)) => Some(Arc::new(error)),
+                None => None,
+            };
+            let Some((error, target)) = error.zip(target.clone()) else {
+                part.progress.set(letter.offsets, Mark::Done);
+                *self.tally.records.entry(target).or_default() += 1;
+                continue;
+            };
+            if !matches!(*error, Error::Unconfirmed(_)) {
+                part.progress.set(letter.offsets, before.mark(letter.record.offset));
+            }
+            self.tally.fail(&letter.record, rejection(&mut self.plan.router, target, &error));
+        }
+        match &store {
+            Some(store) => store.commit(part).await,
+            None => Ok(()),
+        }
+    }
+}
+
+/// Returns the range with the selected records of a partition, if it has any.
+fn read_plan((partition, part): (&TopicPartition, &PartitionPlan)) -> Option<ReadPlan> {
+    let mut selected =
+        part.selected.runs().filter(|(_, mark)| *mark == Mark::Unconfirmed).map(|(offsets, _)| offsets);
+    let first = selected.next()?;
+    let stop = Some(StopBefore::Offset(selected.last().map_or(first.end, |last| last.end)));
+    Some(ReadPlan {
+        topic_partition: partition.clone(),
+        start: StartAt::Offset(first.start),
+        to_the_end: true,
+        stop,
+    })
+}
+
+/// Returns the failure of a record. Closes its target if later records would fail too, or wait for the timeout again.
+fn rejection(router: &mut Router, target: Arc<str>, error: &Error) -> Failure {
+    let failure = Failure::of(&*target, error);
+    let is_unconfirmed = matches!(error, Error::Unconfirmed(_));
+    if error.class() != ErrorClass::Caller {
+        let gave_up =
+            Failure::new("NOT_SENT", &*target, format!("not sent after an earlier error of \"{target}\""));
+        let reason = if error.class() == ErrorClass::Denied {
+            failure.clone()
+        } else {
+            Failure { kind: failure.kind, ..gave_up }
+        };
+        router.close(target, reason);
+    }
+    if is_unconfirmed {
+        Failure { name: "UNCONFIRMED".to_owned(), ..failure.hint(UNCONFIRMED_HINT) }
+    } else {
+        failure
+    }
+}
+
+/// Committed offset that holds the progress of a partition.
+struct ProgressStore<'a> {
+    client: &'a Client,
+    group: &'a str,
+    partition: &'a TopicPartition,
+}
+
+impl ProgressStore<'_> {
+    /// Fails if someone else has changed the progress, for example while the user read the preview.
+    async fn check(&self, part: &PartitionPlan) -> Result<(), Box<Failure>> {
+        let Self { client, group, partition } = self;
+        let committed = client.committed_offsets(group).await.map_err(|error| self.failure(&error))?;
+        if Progress::of(committed.get(partition)) == part.stored {
+            return Ok(());
+        }
+        let message = format!("stopped sending {partition}: its progress in group \"{group}\" has changed");
+        let failure = Failure::new("CONCURRENT_RUN", partition.to_string(), message);
+        Err(Box::new(failure.hint("if another run is active, wait for its end; then repeat the command")))
+    }
+
+    async fn commit(&self, part: &mut PartitionPlan) -> Result<(), Box<Failure>> {
+        let offsets = BTreeMap::from([(self.partition.clone(), part.progress.to_commit())]);
+        let results = self.client.set_group_offsets(self.group, &offsets).await;
+        results
+            .and_then(|results| results.into_iter().try_for_each(|(_, result)| result))
+            .map_err(|error| self.failure(&error))?;
+        part.stored = part.progress.clone();
+        Ok(())
+    }
+
+    fn failure(&self, error: &Error) -> Box<Failure> {
+        let mut failure = Failure::of(self.partition.to_string(), error);
+        failure.message = format!("stopped sending {}: {}", self.partition, failure.message);
+        if error.code() == Some(ErrorCode::OFFSET_METADATA_TOO_LARGE) {
+            failure =
+                failure.hint("too many records are left between the sent ones: send or --skip them first");
+        }
+        Box::new(failure)
+    }
+}

@@ -1,0 +1,48 @@
+//! Step that sends records again. It cannot be undone, and every group of a target processes the records.
+
+use kr_client::safety::Operation;
+use kr_text::count::counted;
+
+use super::verdict::{Review, Risk, Step};
+use crate::change::{Resend, ResendTarget};
+
+/// Maximum number of groups that are named for a target.
+const GROUPS_NAMED: usize = 10;
+
+pub(super) fn send(Resend { source, group, targets, skipped }: &Resend, review: &mut Review) -> Step {
+    let unknown = targets.iter().filter(|target| !target.knows_all_groups);
+    review.warn(unknown.map(|target| format!("cannot tell all groups that read \"{}\"", target.topic)));
+    let mut step = if *skipped > 0 {
+        let action = format!("skip {} of \"{source}\"", counted(*skipped, "record"));
+        Step {
+            effects: vec!["later runs do not send them".to_owned()],
+            targets: vec![source.clone()],
+            ..Step::new(action, Operation::GROUP_OFFSETS_SET, Risk::Lossy)
+        }
+    } else if targets.is_empty() {
+        return Step::default();
+    } else {
+        let records = counted(targets.iter().map(|target| target.records).sum::<u64>(), "record");
+        let mut step = Step {
+            effects: targets.iter().map(effect).collect(),
+            targets: targets.iter().map(|target| target.topic.clone()).collect(),
+            ..Step::new(format!("resend {records} of \"{source}\""), Operation::PRODUCE, Risk::Lossy)
+        };
+        step.operations.extend(group.is_some().then_some(Operation::GROUP_OFFSETS_SET));
+        step
+    };
+    step.effects.extend(group.as_ref().map(|group| format!("group {group} stores the progress")));
+    step
+}
+
+fn effect(ResendTarget { topic, records, groups, knows_all_groups, originals }: &ResendTarget) -> String {
+    let mut readers: Vec<String> = groups.iter().take(GROUPS_NAMED).cloned().collect();
+    readers.extend((groups.len() > GROUPS_NAMED).then(|| format!("{} more", groups.len() - GROUPS_NAMED)));
+    readers.extend((!knows_all_groups).then(|| "unknown groups".to_owned()));
+    let readers = if readers.is_empty() { "no group".to_owned() } else { readers.join(", ") };
+    let originals = match originals.as_slice() {
+        [] => String::new(),
+        topics => format!(" with originals from {}", topics.join(", ")),
+    };
+    format!("{topic}: {}{originals}, read by {readers}", counted(*records, "record"))
+}
