@@ -97,6 +97,16 @@ pub(crate) struct TunnelOption {
 }
 
 impl GlobalArgs {
+    /// Returns true if an option says which cluster or registry to use, or how to reach it.
+    pub(crate) fn selects_cluster(&self) -> bool {
+        let lists = [&self.bootstrap, &self.bootstrap_controllers, &self.properties, &self.address_map];
+        let texts = [&self.context, &self.proxy, &self.proxy_command, &self.schema_registry_url];
+        lists.iter().any(|list| !list.is_empty())
+            || texts.iter().any(|text| text.is_some())
+            || self.command_config.is_some()
+            || self.sasl_password_stdin
+    }
+
     /// Returns those of `--address-map`, `--proxy` and `--proxy-command` that are set.
     pub(crate) fn tunnel_options(&self) -> impl Iterator<Item = TunnelOption> + use<> {
         let map = (!self.address_map.is_empty()).then(|| self.address_map.join(","));

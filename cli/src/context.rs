@@ -5,6 +5,7 @@ mod events;
 mod messages;
 pub(crate) mod open_change;
 mod optional_registry;
+mod other_cluster;
 pub mod program;
 mod quota_warning;
 
@@ -147,13 +148,9 @@ impl Context {
 
     /// Returns a client for reading another cluster, given by the name of its context or the HOST:PORT of a broker.
     pub async fn client_of(&mut self, name: &str) -> Result<Client, CliError> {
-        let is_address = name.contains(':') && !self.config.store.contexts.contains_key(name);
-        let global = GlobalArgs {
-            bootstrap: if is_address { crate::config::split(name) } else { Vec::new() },
-            bootstrap_controllers: Vec::new(),
-            context: (!is_address).then(|| name.to_owned()),
-            ..self.global.clone()
-        };
+        let GlobalArgs { bootstrap, context, .. } = self.options_for(name);
+        let global =
+            GlobalArgs { bootstrap, bootstrap_controllers: Vec::new(), context, ..self.global.clone() };
         let config = Config::load(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));

@@ -6,6 +6,8 @@ mod acls;
 mod cluster_file;
 #[path = "dev/container.rs"]
 mod container;
+#[path = "dev/copy/mod.rs"]
+mod copy;
 #[path = "dev/denials.rs"]
 mod denials;
 #[path = "dev/documents.rs"]
@@ -154,6 +156,14 @@ fn text(bytes: &[u8]) -> String {
 
 fn words(line: &str) -> Vec<&str> {
     line.split_whitespace().collect()
+}
+
+/// Returns the seeds of a random test: those in `KR_TEST_SEEDS`, or the usual ones.
+fn seeds(usual: std::ops::Range<u64>) -> std::ops::Range<u64> {
+    std::env::var("KR_TEST_SEEDS").map_or(usual, |seeds| {
+        let (first, end) = seeds.split_once("..").expect("a range such as 0..200");
+        first.parse().expect("a number")..end.parse().expect("a number")
+    })
 }
 
 fn first_item(document: &str) -> Value {

@@ -10,6 +10,7 @@ pub mod config;
 pub mod consume;
 pub mod context;
 pub mod controller;
+pub mod copy;
 pub mod decode;
 pub mod dev;
 pub mod diff;
@@ -93,6 +94,8 @@ pub enum Command {
     Tail(consume::ConsumeArgs),
     /// Send dead letters back to their topics, or one record again
     Resend(resend::ResendArgs),
+    /// Copy topics with the offsets of their groups to a cluster or an archive, and back
+    Copy(Box<copy::CopyArgs>),
     /// List, check, register and delete the schemas of a schema registry
     #[command(subcommand, alias = "schemas")]
     Schema(schema::SchemaCommand),
@@ -210,6 +213,8 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
             // These commands wait for an event until their timeout. All others only wait for responses.
             let waits = match &command {
                 Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
+                // The time of a copy depends on its size, so the timeout applies to each step.
+                Command::Copy(_) => true,
                 Command::Topic(TopicOrRecordsCommand::Topic(command)) => command.waits(),
                 _ => false,
             };
@@ -278,6 +283,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Throttle(command) => Box::pin(throttle::run(command, context)).await,
         Command::Logdir(command) => Box::pin(logdir::run(command, context)).await,
         Command::Diff(args) => Box::pin(diff::run(&args, context)).await,
+        Command::Copy(args) => Box::pin(copy::run(&args, context)).await,
         Command::Export(args) => Box::pin(export::run(&args, context)).await,
         Command::Apply(args) => Box::pin(apply::run(&args, context)).await,
         Command::Pulse => Box::pin(pulse::run(context)).await,

@@ -85,9 +85,8 @@ impl Call {
         options.finish()?;
         let config = Config::load(&global, &self.context.environment)?;
         // In the container of the broker, ZooKeeper stands for the cluster of that container.
-        if !has_address
-            && !(has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev))
-        {
+        let is_own = has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
+        if !has_address && !is_own {
             let error = options.missing("the address of a broker");
             return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
         }

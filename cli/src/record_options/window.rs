@@ -4,9 +4,10 @@
 //! `-5` selects the last 5 offsets of each partition, `+5` skips the first 5.
 
 use jiff::Timestamp;
-use kr_client::StartAt;
+use kr_client::{StartAt, StopBefore};
 use kr_records::log_position::{LogPosition, PositionError};
 use kr_text::local_time::parse_time;
+use kr_wire::ids::Offset;
 
 use crate::error::CliError;
 
@@ -74,6 +75,15 @@ pub struct Window {
 }
 
 impl Window {
+    /// Returns the position at which reading stops, unless that is the end of the log.
+    pub fn stop(self) -> Option<StopBefore> {
+        match self.until? {
+            Until::End => None,
+            Until::Offset(offset) => Some(StopBefore::Offset(Offset(offset))),
+            Until::Timestamp(ms) => Some(StopBefore::Timestamp(ms)),
+        }
+    }
+
     /// Returns an error if the range cannot contain anything.
     pub fn checked(self) -> Result<Self, WindowError> {
         let is_empty = match (self.start, self.until) {
@@ -83,6 +93,13 @@ impl Window {
         };
         if is_empty { Err(WindowError::Empty) } else { Ok(self) }
     }
+}
+
+/// Parses both options. `--until` takes precedence over the end in `-o FROM:UNTIL`.
+pub fn of_options(offset: Option<&str>, until: Option<&str>, now: Timestamp) -> Result<Window, WindowError> {
+    let window =
+        offset.map_or(Ok(Window { start: StartAt::Earliest, until: None }), |text| parse(text, now))?;
+    Ok(Window { until: until.map(|text| parse_until(text, now)).transpose()?.or(window.until), ..window })
 }
 
 /// Parses `-o POSITION`.

@@ -66,3 +66,9 @@ pub fn edits(
     };
     Ok(pairs.iter().filter(|(key, _)| seen.insert(key)).map(edit).collect())
 }
+
+/// Parses `-C KEY=VALUE`, a config of a new topic.
+pub fn topic_config(text: &str) -> Result<(String, String), String> {
+    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
+    Ok((key.to_owned(), kr_ops::manifest::config_value::in_kafkas_unit(key, value)))
+}

@@ -102,6 +102,15 @@ impl TopicSelection {
         Ok(found.into_iter().map(|(_, topic)| topic).collect())
     }
 
+    /// Returns the names as they were typed and as patterns, for topics that are not in a cluster.
+    pub fn patterns(&self, context: &mut Context) -> Result<Vec<(String, NamePattern)>, CliError> {
+        let names = if self.is_empty() { Vec::new() } else { self.names.read(context)? };
+        names
+            .into_iter()
+            .map(|name| NamePattern::read(&name, self.regex, self.prefix).map(|found| (name, found)))
+            .collect()
+    }
+
     /// Returns true if nothing was specified.
     pub fn is_empty(&self) -> bool {
         self.names.is_empty()

@@ -14,7 +14,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::Value;
 
-use super::{User, signal, text, within, words};
+use super::{User, seeds, signal, text, within, words};
 
 const SEEDS: Range<u64> = 0..6;
 
@@ -191,11 +191,7 @@ fn check_seed(user: &User, seed: u64) {
 
 #[test]
 fn input_equals_the_topic_plus_the_failed_file_under_random_faults() {
-    let seeds = std::env::var("KR_TEST_SEEDS").map_or(SEEDS, |seeds| {
-        let (first, end) = seeds.split_once("..").expect("a range such as 0..200");
-        first.parse().expect("a number")..end.parse().expect("a number")
-    });
     let user = User::new();
     user.done(&words("dev up -d --port 0"));
-    seeds.for_each(|seed| check_seed(&user, seed));
+    seeds(SEEDS).for_each(|seed| check_seed(&user, seed));
 }

@@ -116,6 +116,11 @@ impl ClusterDir {
         self.dir.join(LOGS)
     }
 
+    /// Returns the directory with the progress of the archives that were loaded.
+    pub fn copies(&self) -> PathBuf {
+        self.dir.join("copies")
+    }
+
     /// Returns the path of the control socket. If the path in the cluster's directory is too long for a socket, it is a
     /// short path in `/tmp` derived from it.
     pub fn control_socket(&self) -> PathBuf {

@@ -96,6 +96,8 @@ pub enum Change {
     SetOffsets(Vec<GroupOffsets>),
     /// Deletes groups with their offsets.
     DeleteGroups(Vec<DeletedGroup>),
+    /// Copies records into topics, with the committed offsets of groups.
+    CopyRecords(RecordCopy),
     /// Removes members from a group, which keeps `remaining` others.
     RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize },
     /// Sends records again, and stores the progress in a group.
@@ -239,6 +241,34 @@ impl OffsetEdit {
         let skipped = after.zip(before).map_or(0, |(after, before)| after.saturating_sub(before));
         Self { partition, before, after, skipped, record_ms: None, out_of_range: None }
     }
+}
+
+/// Copy of records from a cluster or an archive.
+#[derive(Clone, Debug)]
+pub struct RecordCopy {
+    /// Topics that get records.
+    pub topics: Vec<CopiedTopic>,
+    /// Groups that get offsets, each with true if they replace offsets that the copy has not set.
+    pub groups: BTreeMap<String, bool>,
+    /// Current time in milliseconds since 1970.
+    pub now_ms: i64,
+}
+
+/// Topic that gets copied records.
+#[derive(Clone, Debug)]
+pub struct CopiedTopic {
+    /// Name in the target.
+    pub name: String,
+    /// Upper bound of the records.
+    pub offsets: u64,
+    /// True if the topic has records from elsewhere.
+    pub has_other_records: bool,
+    /// Timestamp of the oldest record to copy, if it is known.
+    pub oldest_ms: Option<i64>,
+    /// Effective configs in the source, as far as they are known.
+    pub source_configs: BTreeMap<String, String>,
+    /// Effective configs in the target, as far as they are known.
+    pub target_configs: BTreeMap<String, String>,
 }
 
 /// Group to delete.

@@ -4,8 +4,8 @@
 //!
 //! - Writing: [`input`] splits files and standard input, [`recipe`] builds the records, [`feed`] sends them, and
 //!   [`deliveries`] collects the results.
-//! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`
-//!   and [`decode`] for Kafka's internal topics.
+//! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`,
+//!   [`newest`] for `--tail` and [`decode`] for Kafka's internal topics.
 //! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
 //! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
@@ -20,6 +20,7 @@ pub mod input;
 pub mod json;
 pub mod latest;
 pub mod log_position;
+pub mod newest;
 pub mod notice;
 pub mod output;
 pub mod rate;

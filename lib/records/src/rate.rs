@@ -17,6 +17,16 @@ pub enum Rate {
     Bytes(f64),
 }
 
+impl Rate {
+    /// Returns the time that records with this total size take.
+    pub fn seconds(self, records: usize, bytes: usize) -> f64 {
+        match self {
+            Self::Records(rate) => records as f64 / rate,
+            Self::Bytes(rate) => bytes as f64 / rate,
+        }
+    }
+}
+
 /// Parses a rate: `100` or `0.5` are records per second, `1MiB` or `500kB/s` are bytes per second.
 pub fn parse_rate(text: &str) -> Result<Rate, String> {
     let plain = text.trim();
@@ -56,11 +66,16 @@ impl RateLimiter {
         self.pause_at(bytes, Instant::now())
     }
 
+    /// Like [`RateLimiter::pause`], for records that take this time at the rate ([`Rate::seconds`]).
+    pub fn pause_for(&mut self, seconds: f64) -> Duration {
+        self.reserve(seconds, Instant::now())
+    }
+
     fn pause_at(&mut self, bytes: usize, now: Instant) -> Duration {
-        let seconds = match self.rate {
-            Rate::Records(rate) => 1.0 / rate,
-            Rate::Bytes(rate) => bytes as f64 / rate,
-        };
+        self.reserve(self.rate.seconds(1, bytes), now)
+    }
+
+    fn reserve(&mut self, seconds: f64, now: Instant) -> Duration {
         let due = self.due.max(now.checked_sub(BURST).unwrap_or(now));
         // The pause is limited to a day, because very low rates could overflow.
         self.due = due + Duration::from_secs_f64(seconds.min(86_400.0));

@@ -39,6 +39,14 @@ impl SchemaId {
         }
     }
 
+    /// Returns a key, value or header with this id instead of the one that it starts with.
+    pub fn replace_in(self, bytes: &[u8]) -> Vec<u8> {
+        let mut replaced = Vec::with_capacity(bytes.len());
+        self.write(&mut replaced);
+        replaced.extend_from_slice(Self::read(bytes).map_or(bytes, |(_, rest)| rest));
+        replaced
+    }
+
     fn read(bytes: &[u8]) -> Result<(SchemaId, &[u8]), FrameError> {
         let id = match bytes {
             [MAGIC_ID, rest @ ..] => {
@@ -102,6 +110,11 @@ pub struct Frame<'a> {
 }
 
 impl<'a> Frame<'a> {
+    /// Returns true if the id is in a header, and not before the data.
+    pub fn is_in_header(&self) -> bool {
+        self.header_rest.is_some()
+    }
+
     /// Reads the id from `header`, the value of the last [`KEY_HEADER`] or [`VALUE_HEADER`], or else from the data.
     pub fn read(data: &'a [u8], header: Option<&'a [u8]>) -> Result<Frame<'a>, FrameError> {
         match header {

@@ -2,14 +2,13 @@
 //! and follows.
 //!
 //! `-g` joins a group; offsets are committed only with `--commit`. [`crate::record_options::window`] parses start and end positions,
-//! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
+//! [`layout`] selects the text form, and [`run`] contains the main loop.
 //! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
 //! [`decoding`] selects the schemas of keys and values. [`share`] supports share groups, whose records are acknowledged individually.
 
 mod decoding;
 mod latest;
 mod layout;
-mod newest;
 mod notices;
 mod partitions;
 mod run;
@@ -20,16 +19,20 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::OffsetSpec;
-use kr_client::{Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, StartAt};
+use kr_client::{
+    Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, RecordRef, StartAt,
+};
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
 use kr_records::log_position::{check_offset, may_be_time};
+use kr_records::newest;
 use kr_records::output::{RecordOutput, RecordSelection, WantedKey};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
+use crate::record_options::filter;
 use crate::record_options::partitioner::PartitionerArg;
 use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
 use crate::record_options::window::{self, Until, Window};
@@ -196,26 +199,14 @@ impl ConsumeArgs {
         if self.uncommitted { IsolationLevel::ReadUncommitted } else { IsolationLevel::ReadCommitted }
     }
 
-    /// Returns the range to read. `--until` takes precedence over the end in `-o FROM:UNTIL`.
+    /// Returns the range to read.
     fn window(&self, now: Timestamp) -> Result<Window, CliError> {
-        let mut window = match &self.offset {
-            Some(text) => window::parse(text, now)?,
-            None => Window { start: StartAt::Earliest, until: None },
-        };
-        if let Some(text) = &self.until {
-            window.until = Some(window::parse_until(text, now)?);
-        }
+        let window = window::of_options(self.offset.as_deref(), self.until.as_deref(), now)?;
         if self.group.is_some() && window.until.is_some() {
             return Err(CliError::usage("--until and an end in -o do not work with -g")
                 .hint("use -n to limit the number of records, or read without -g"));
         }
         Ok(window.checked()?)
-    }
-
-    fn filter(&self, now: Timestamp) -> Result<Option<Filter>, CliError> {
-        let Some(text) = &self.condition else { return Ok(None) };
-        let filter = Filter::parse(text, now);
-        filter.map(Some).map_err(|error| CliError::usage(format!("--where {text}: {error}")))
     }
 
     /// Returns the operations of a consumer group member, or none without a group.
@@ -245,7 +236,7 @@ pub async fn tail(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, 
 pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
-    let filter = args.filter(now)?;
+    let filter = filter::parse(args.condition.as_deref(), now)?;
     let topics = topics(&args, context).await?;
     let mut run = start(&mut args, filter, &topics, context).await?;
     let client = context.client_for(args.operations()).await?;
@@ -362,8 +353,13 @@ async fn read_without_group(
     let mut plans = selection.plans(topics)?;
     check_start(client, args, &plans, selection.window.start, options.isolation).await?;
     if let Some(count) = args.tail {
+        let select = async |record: &RecordRef<'_>| {
+            // `--tail` does not commit, so an unavailable registry is only reported.
+            let _ = run.load_schemas(record, context).await;
+            run.output.selects(record).then(|| record.to_record())
+        };
         let found = tokio::select! {
-            found = newest::records(client, &plans, count, &options, run, context) => found?,
+            found = newest::find(client, &plans, count, &options, select) => found?,
             () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         let is_enough = tokio::select! {

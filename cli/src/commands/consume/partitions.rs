@@ -5,8 +5,8 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use kr_client::admin::TopicPartition;
 use kr_client::produce::partitioner::Partitioner;
-use kr_client::{Consumer, ReadPlan, StartAt, StopBefore};
-use kr_wire::ids::{Offset, PartitionId};
+use kr_client::{Consumer, ReadPlan, StartAt};
+use kr_wire::ids::PartitionId;
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
@@ -104,12 +104,7 @@ impl PartitionSelection<'_> {
     }
 
     fn plan(&self, topic_partition: TopicPartition, start: StartAt) -> ReadPlan {
-        let (is_end, stop) = match self.window.until {
-            None => (false, None),
-            Some(Until::End) => (true, None),
-            Some(Until::Offset(offset)) => (false, Some(StopBefore::Offset(Offset(offset)))),
-            Some(Until::Timestamp(ms)) => (false, Some(StopBefore::Timestamp(ms))),
-        };
+        let (is_end, stop) = (self.window.until == Some(Until::End), self.window.stop());
         ReadPlan { topic_partition, start, to_the_end: !self.args.follow || is_end, stop }
     }
 }

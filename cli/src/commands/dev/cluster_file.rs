@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use kr_client::options::Secret;
+use kr_copy::archive::is_archive;
 use kr_devcluster::{
     ADMIN, ANONYMOUS, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name,
     requires_login,
@@ -32,7 +33,7 @@ use crate::signals::Signals;
 #[derive(Clone, Debug, Default, Args)]
 pub struct FileArgs {
     /// Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export`
-    /// writes; may be repeated
+    /// writes, or load an archive of `kr copy`; may be repeated
     #[arg(long = "file", value_name = "FILE")]
     files: Vec<PathBuf>,
 }
@@ -40,6 +41,8 @@ pub struct FileArgs {
 /// Cluster files that were read.
 pub(super) struct ClusterFiles {
     loaded: Loaded,
+    /// Archives of `kr copy`.
+    archives: Vec<PathBuf>,
     /// Passwords that the files or the environment give.
     passwords: Passwords,
     /// True if the cluster does not exist before this command.
@@ -52,7 +55,9 @@ impl FileArgs {
         if self.files.is_empty() {
             return Ok(None);
         }
-        let loaded = load_to_copy(&self.files, context)?;
+        let (archives, files): (Vec<_>, Vec<_>) =
+            self.files.iter().cloned().partition(|path| is_archive(path));
+        let loaded = if files.is_empty() { Loaded::default() } else { load_to_copy(&files, context)? };
         test_data::check_files(&loaded)?;
         let mut passwords = Passwords::new();
         for (name, user) in loaded.manifest.users.iter().flatten() {
@@ -65,7 +70,7 @@ impl FileArgs {
                 }
             }
         }
-        Ok(Some(ClusterFiles { loaded, passwords, is_new }))
+        Ok(Some(ClusterFiles { loaded, archives, passwords, is_new }))
     }
 
     /// Like [`FileArgs::read`], for the cluster with this name.
@@ -138,6 +143,7 @@ impl ClusterFiles {
             context.print_failures(&failures);
             return Err(CliError::failed("cannot apply the files to the cluster"));
         }
+        test_data::load_archives(&self.archives, (dir, state), context).await?;
         test_data::load(&client, &self.loaded, context).await
     }
 

@@ -1,13 +1,15 @@
-//! Loads the records and offsets of cluster files into a local cluster.
+//! Loads the records and offsets of cluster files and archives into a local cluster.
 //!
 //! Records go only into topics that never had any, and offsets only where a group has none. So starting a cluster again
 //! with the same files changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
 use kr_collections::CollectMap as _;
+use kr_devcluster::{ClusterDir, State};
 use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
@@ -17,6 +19,8 @@ use kr_wire::ids::Offset;
 use crate::args::GlobalArgs;
 use crate::ask::Terminal;
 use crate::commands::prelude::*;
+use crate::config::Config;
+use crate::config::dev_login::admin_of;
 use crate::io::{CapturedOutput, Io};
 
 /// Fails if a record file cannot be opened.
@@ -99,7 +103,7 @@ async fn resolve(
     ranges.into_iter().map(offset).collect()
 }
 
-/// Runs `kr produce` in this process, with output of its own.
+/// Writes a record file with `kr produce`.
 async fn write_records(client: &Client, records: &RecordFile, context: &mut Context) -> Result<(), CliError> {
     let mut words: Vec<OsString> = vec!["kr".into(), "produce".into()];
     words.extend(records.is_json.then(|| OsString::from("--json")));
@@ -108,6 +112,45 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
     );
     words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
 
+    let mut config = context.config.clone();
+    // The current context may be that of another cluster.
+    config.safety.read_only = false;
+    match run_nested(words, (config, Some(client.options().clone())), context).await? {
+        Exit::DONE => Ok(()),
+        _ => Err(CliError::failed(format!("cannot write all records of {}", records.path.display()))),
+    }
+}
+
+/// Copies archives with `kr copy`. Its progress stays with the cluster, and groups get their offsets only the first time.
+pub(super) async fn load_archives(
+    archives: &[PathBuf],
+    (dir, state): (&ClusterDir, &State),
+    context: &mut Context,
+) -> Result<(), CliError> {
+    for archive in archives {
+        let progress = dir.copies().join(archive.file_name().unwrap_or_default());
+        let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
+        words.extend(progress.exists().then(|| OsString::from("--no-groups")));
+        let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
+        words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
+        let admin = admin_of(&state.name, &context.global, &context.environment);
+        let config = Config::load(
+            &GlobalArgs { schema_registry_url: state.registry_url(), ..admin },
+            &context.environment,
+        )?;
+        if run_nested(words, (config, None), context).await? != Exit::DONE {
+            return Err(CliError::failed(format!("cannot load all of {}", archive.display())));
+        }
+    }
+    Ok(())
+}
+
+/// Runs a command in this process, and prints only its warnings and errors.
+async fn run_nested(
+    words: Vec<OsString>,
+    (config, options): (Config, Option<kr_client::Options>),
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let messages = CapturedOutput::default();
     let io = Io {
         stdin: None,
@@ -120,17 +163,11 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
         measure: || None,
     };
     let global = GlobalArgs { quiet: true, ..GlobalArgs::default() };
-    let mut inner =
-        Context::new(context.program, global, context.config.clone(), context.environment.clone(), io);
-    // The current context may be that of another cluster.
-    inner.config.safety.read_only = false;
-    inner.known_options = Some(client.options().clone());
+    let mut inner = Context::new(context.program, global, config, context.environment.clone(), io);
+    inner.known_options = options;
     // `kr dev` handles signals itself.
     crate::signals::stop_handling();
     let outcome = (context.program.run_nested)(words, &mut inner).await;
     messages.text().lines().for_each(|line| context.warn(line));
-    match outcome? {
-        Exit::DONE => Ok(()),
-        _ => Err(CliError::failed(format!("cannot write all records of {}", records.path.display()))),
-    }
+    outcome
 }

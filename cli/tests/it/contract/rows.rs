@@ -184,6 +184,7 @@ pub const ROWS: &[Row] = &[
     row("context show", Local, "", "", "nope"),
     row("context use", Local, "prod", "", "nope"),
     row("controller list", Reads, "", "", ""),
+    row("copy", Changes, "orders --as copy", "orders nope --as {topic}-copy", "nope --as copy"),
     row("decode", Reads, "__consumer_offsets", "", ""),
     row("doctor", Reads, "--fail-on error", "", ""),
     row("feature check", Reads, "--to 4.0", "", ""),

@@ -64,7 +64,7 @@ impl NewTopic {
 }
 
 /// Topic that was created, or would be created with `validate_only`.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CreatedTopic {
     /// Id; `None` with `validate_only` or on old clusters.
     pub id: Option<TopicId>,
@@ -72,6 +72,8 @@ pub struct CreatedTopic {
     pub partitions: Option<i32>,
     /// Number of replicas per partition; `None` before Kafka 2.4.
     pub replication_factor: Option<i16>,
+    /// Values of all configs, with the defaults. Empty before Kafka 2.4, and if the user may not describe them.
+    pub configs: BTreeMap<String, String>,
 }
 
 /// Partitions to add to a topic.
@@ -447,5 +449,8 @@ fn created(result: &CreatableTopicResult, version: i16) -> CreatedTopic {
         id: Some(TopicId(result.topic_id)).filter(|id| !id.is_zero()),
         partitions: Some(result.num_partitions).filter(|count| tells && *count >= 0),
         replication_factor: Some(result.replication_factor).filter(|count| tells && *count >= 0),
+        configs: (result.configs.iter().flatten())
+            .filter_map(|config| Some((config.name.to_string(), config.value.as_ref()?.to_string())))
+            .collect_map(),
     }
 }

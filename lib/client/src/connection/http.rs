@@ -82,6 +82,9 @@ impl std::fmt::Debug for HttpConnection {
     }
 }
 
+/// Response, with its connection if that is still open.
+pub type HttpExchange = (Response<Bytes>, Option<HttpConnection>);
+
 impl HttpConnection {
     /// Connects to a server, or to an HTTP proxy for it. The tunnel applies to the first of these hops.
     pub fn open<'a>(
@@ -120,7 +123,7 @@ impl HttpConnection {
         mut request: Request<Bytes>,
         tls: Option<&Tls>,
         body_max_bytes: usize,
-    ) -> BoxFuture<'_, Result<(Response<Bytes>, Option<Self>), HttpError>> {
+    ) -> BoxFuture<'_, Result<HttpExchange, HttpError>> {
         let Self { mut sender, mut driver, is_forwarded } = self;
         let url = request.uri().clone();
         tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");

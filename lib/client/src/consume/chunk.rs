@@ -75,6 +75,30 @@ pub struct StoredBatch {
 }
 
 impl StoredBatch {
+    /// Creates a batch with a valid CRC, whose records are all requested.
+    pub fn of(topic_partition: TopicPartition, bytes: Bytes) -> Self {
+        let max_bytes = crate::ConsumerOptions::default().batch_max_bytes;
+        Self { topic_partition, bytes, is_verified: true, from: Offset::ZERO, until: None, max_bytes }
+    }
+
+    /// Returns the batch as it was received, if it has the current format, its CRC has been checked, and all its
+    /// records are requested.
+    pub fn whole(&self) -> Option<Batch<'_>> {
+        let batch = Batch::parse(&self.bytes).ok().filter(|_| self.is_verified)?;
+        let is_inside = self.until.is_none_or(|until| batch.header.next_offset() <= until);
+        (is_inside && batch.header.base_offset >= self.from).then_some(batch)
+    }
+
+    /// Returns the size of the batch in bytes, as received.
+    pub fn size(&self) -> usize {
+        self.bytes.len()
+    }
+
+    /// Returns the number of all its records, unless it has an old format.
+    pub fn count(&self) -> Option<usize> {
+        usize::try_from(Batch::parse(&self.bytes).ok()?.header.count).ok()
+    }
+
     /// Decompresses the batch.
     ///
     /// Fails with [`Error::Records`] if the data is invalid or exceeds the limit in the options.

@@ -143,6 +143,15 @@ impl Client {
             .collect()
     }
 
+    /// Looks up start and end offsets, with retries until the deadline. The result contains every partition.
+    pub async fn spans_of(
+        &self,
+        plans: &[ReadPlan],
+        isolation: IsolationLevel,
+    ) -> BTreeMap<TopicPartition, Result<LocatedRange, Error>> {
+        self.find_spans(plans, isolation, RetryLimit::Deadline).await
+    }
+
     /// Looks up start and end offsets without retries. The result contains every partition.
     pub async fn spans_now(
         &self,

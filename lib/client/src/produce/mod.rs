@@ -6,6 +6,7 @@
 //! collected in the meantime. A record that makes no progress fails after [`ProducerOptions::delivery_timeout`],
 //! whether the partition has no leader, the topic no metadata, or the producer no id.
 
+mod batch_writer;
 mod partition;
 pub mod partitioner;
 mod request;
@@ -31,6 +32,7 @@ use crate::records::NewRecord;
 use partitioner::Partitioner;
 use transaction::TransactionState;
 
+pub use batch_writer::{BatchWriter, WriteResult};
 pub use transaction::Transaction;
 
 /// Maximum number of records that wait for the task.

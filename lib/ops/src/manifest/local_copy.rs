@@ -44,7 +44,8 @@ pub fn remove_unsupported(manifest: &mut Manifest) -> BTreeMap<String, Vec<Strin
     removed
 }
 
-fn is_foreign_config(key: &str, value: &str) -> bool {
+/// Returns true if a topic config is valid only for other brokers than those of Kafka 4.
+pub fn is_foreign_config(key: &str, value: &str) -> bool {
     let Some(known) = topic_key(key) else {
         return is_foreign_key(key, TOPIC_KEYS.iter().map(|key| key.name));
     };

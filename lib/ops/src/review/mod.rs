@@ -10,6 +10,7 @@
 mod access;
 mod acls;
 mod configs;
+pub mod copies;
 pub mod groups;
 mod lockout;
 mod moves;
@@ -92,6 +93,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::ExpireTokens(ids) => users::expire_tokens(ids),
         Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups) },
         Change::SetOffsets(groups) => groups::set_offsets(groups),
+        Change::CopyRecords(copy) => copies::copy(copy, review),
         Change::DeleteGroups(groups) => groups::delete(groups, state, review),
         Change::RemoveMembers { group, members, remaining } => {
             groups::remove_members(group, members, *remaining)

@@ -34,6 +34,8 @@ const APICURIO_HEADERS: Fields<&str> =
 pub struct DecoderOptions {
     /// Registry of the ids in the records.
     pub registry: Option<Registry>,
+    /// Schemas of the ids in the records, if there is no registry.
+    pub known: BTreeMap<SchemaId, Arc<Schema>>,
     /// Schemas that the user has named.
     pub fixed: Fields<Option<FixedSchema>>,
     /// Spelling of values.
@@ -204,7 +206,7 @@ impl RecordDecoder {
         data: &[u8],
     ) -> Result<Outcome, String> {
         let frame = frame(record, field, data);
-        if self.options.registry.is_none() {
+        if self.options.registry.is_none() && self.options.known.is_empty() {
             self.has_skipped_frames |= field == RecordField::Value && frame.is_ok() && !is_internal(record);
             return Ok(Outcome::Stored);
         }
@@ -232,7 +234,8 @@ impl RecordDecoder {
 
     fn with_id(&mut self, frame: &Frame<'_>, topic: &str, field: RecordField) -> Result<Outcome, String> {
         let (id, style) = (frame.id, self.options.style);
-        match self.schemas.get(&(field, id)).and_then(|topics| topics.get(topic)) {
+        let loaded = self.schemas.get(&(field, id)).and_then(|topics| topics.get(topic));
+        match loaded.map(Result::as_ref).or_else(|| self.options.known.get(&id).map(Ok)) {
             Some(Ok(schema)) => {
                 let message =
                     schema.decode_frame(frame, &Message::default(), style, &mut self.decoded[field].json);
@@ -248,6 +251,13 @@ impl RecordDecoder {
                 Err(format!("schema {id} was not requested, because {UNKNOWN_IDS_MAX} other ids have failed"))
             }
         }
+    }
+}
+
+impl RecordField {
+    /// Returns this field of a record with its schema id, if it has one.
+    pub fn frame<'a>(self, record: &RecordRef<'a>) -> Option<Frame<'a>> {
+        frame(record, self, self.of(record)?).ok()
     }
 }
 

@@ -4,9 +4,9 @@
 
 use std::ops::Range;
 
-use crate::ids::{LeaderEpoch, Offset};
+use crate::ids::{LeaderEpoch, Offset, ProducerId};
 
-use super::batch_header::{ATTRIBUTES_AT, CRC_AT, LEADER_EPOCH_AT, MAX_TIMESTAMP_AT};
+use super::batch_header::{ATTRIBUTES_AT, CRC_AT, LEADER_EPOCH_AT, MAX_TIMESTAMP_AT, PRODUCER_AT};
 use super::legacy;
 
 pub use super::batch_builder::{BatchBuilder, Header};
@@ -167,6 +167,27 @@ pub fn set_max_timestamp(
         .with_timestamp_type(timestamp_type);
     header[ATTRIBUTES_AT..][..2].copy_from_slice(&attributes.0.to_be_bytes());
     header[MAX_TIMESTAMP_AT..][..8].copy_from_slice(&max_timestamp.to_be_bytes());
+    let crc = crc_of(batch);
+    batch[CRC_AT..][..4].copy_from_slice(&crc.to_be_bytes());
+    Ok(())
+}
+
+/// Turns a batch from a log into one of an idempotent producer: without offset, leader epoch and transaction. Its records
+/// stay unchanged.
+pub fn set_producer(
+    batch: &mut [u8],
+    id: ProducerId,
+    epoch: i16,
+    base_sequence: i32,
+) -> Result<(), BatchError> {
+    set_base_offset(batch, Offset::ZERO)?;
+    let header = header_of(batch)?;
+    header[LEADER_EPOCH_AT..][..4].copy_from_slice(&LeaderEpoch::to_wire(None).to_be_bytes());
+    let attributes = Attributes(i16::from_be_bytes([header[ATTRIBUTES_AT], header[ATTRIBUTES_AT + 1]]));
+    header[ATTRIBUTES_AT..][..2].copy_from_slice(&attributes.without_transaction().0.to_be_bytes());
+    header[PRODUCER_AT..][..8].copy_from_slice(&id.0.to_be_bytes());
+    header[PRODUCER_AT + 8..][..2].copy_from_slice(&epoch.to_be_bytes());
+    header[PRODUCER_AT + 10..][..4].copy_from_slice(&base_sequence.to_be_bytes());
     let crc = crc_of(batch);
     batch[CRC_AT..][..4].copy_from_slice(&crc.to_be_bytes());
     Ok(())

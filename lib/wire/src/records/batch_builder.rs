@@ -103,6 +103,27 @@ impl BatchBuilder {
         value: Option<&[u8]>,
         headers: &[Header<'_>],
     ) {
+        self.append(timestamp_ms, key, value, headers);
+    }
+
+    /// Like [`BatchBuilder::push`], for a record that was read: the names of its headers need not be UTF-8.
+    pub fn push_stored(
+        &mut self,
+        timestamp_ms: i64,
+        key: Option<&[u8]>,
+        value: Option<&[u8]>,
+        headers: &[(&[u8], Option<&[u8]>)],
+    ) {
+        self.append(timestamp_ms, key, value, headers);
+    }
+
+    fn append(
+        &mut self,
+        timestamp_ms: i64,
+        key: Option<&[u8]>,
+        value: Option<&[u8]>,
+        headers: &[(impl AsRef<[u8]>, Option<&[u8]>)],
+    ) {
         if self.count == 0 {
             self.base_timestamp = timestamp_ms;
         }
@@ -170,14 +191,15 @@ impl BatchBuilder {
 }
 
 /// Appends a record whose timestamp and offset are given relative to its batch.
-pub(super) fn write_record(
+pub(super) fn write_record<Name: AsRef<[u8]>>(
     records: &mut Writer,
     (timestamp_delta, offset_delta): (i64, i32),
     key: Option<&[u8]>,
     value: Option<&[u8]>,
-    headers: &[Header<'_>],
+    headers: &[(Name, Option<&[u8]>)],
 ) {
-    let header_size = |(key, value): &Header<'_>| nullable_size(Some(key.as_bytes())) + nullable_size(*value);
+    let header_size =
+        |(key, value): &(Name, Option<&[u8]>)| nullable_size(Some(key.as_ref())) + nullable_size(*value);
     let numbers = [timestamp_delta, offset_delta.into(), length(headers.len()).into()];
     // The first byte has the attributes.
     let size = 1
@@ -193,7 +215,7 @@ pub(super) fn write_record(
     write_nullable(records, value);
     records.varint(length(headers.len()));
     for (key, value) in headers {
-        write_nullable(records, Some(key.as_bytes()));
+        write_nullable(records, Some(key.as_ref()));
         write_nullable(records, *value);
     }
 }

@@ -26,6 +26,7 @@ pub(super) const MAGIC_AT: usize = 16;
 pub(super) const CRC_AT: usize = 17;
 pub(super) const ATTRIBUTES_AT: usize = 21;
 pub(super) const MAX_TIMESTAMP_AT: usize = 35;
+pub(super) const PRODUCER_AT: usize = 43;
 
 /// Error in a record batch.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -148,6 +149,10 @@ impl Attributes {
 
     pub(super) fn transactional(self) -> Self {
         Self(self.0 | Self::TRANSACTIONAL)
+    }
+
+    pub(super) fn without_transaction(self) -> Self {
+        Self(self.0 & !Self::TRANSACTIONAL)
     }
 
     pub(super) fn control(self) -> Self {

@@ -109,7 +109,7 @@ pub(super) fn records(
             .and_then(|delta| i32::try_from(delta).ok())
             .filter(|delta| *delta > last_offset_delta)
             .ok_or(BatchError::Header { what: "a record with offset", value: message.offset })?;
-        write_record(
+        write_record::<&str>(
             &mut records,
             (message.timestamp_ms, last_offset_delta),
             message.key,

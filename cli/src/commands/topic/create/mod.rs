@@ -10,11 +10,10 @@ use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_client::undo::UndoData;
 use kr_collections::CollectMap as _;
-use kr_ops::manifest::config_value::in_kafkas_unit;
 use kr_ops::topic_creation::{self, require_numbers};
 
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::refuse_conflicts;
+use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::selection::names::TopicNames;
 
 const EXAMPLES: &str = "\
@@ -39,7 +38,7 @@ pub struct CreateArgs {
     replication_factor: Option<i16>,
     /// Set a topic config; may be repeated
     #[arg(short = 'C', long = "config-entry", alias = "topic-config", value_name = "KEY=VALUE")]
-    #[arg(value_parser = key_value)]
+    #[arg(value_parser = topic_config)]
     configs: Vec<(String, String)>,
     /// Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     #[arg(long, value_name = "BROKERS", conflicts_with_all = ["partitions", "replication_factor"])]
@@ -56,11 +55,6 @@ pub struct CreateArgs {
     if_not_exists: bool,
     #[command(flatten)]
     change: ChangeArgs,
-}
-
-fn key_value(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
-    Ok((key.to_owned(), in_kafkas_unit(key, value)))
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -116,7 +110,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             match result {
                 Ok(created) => report.items.push(TopicCreateRow::of(name, &created, validate_only)),
                 Err(error) if args.if_not_exists && error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS) => {
-                    let nothing = CreatedTopic { id: None, partitions: None, replication_factor: None };
+                    let nothing = CreatedTopic::default();
                     report.items.push(TopicCreateRow {
                         existed: true,
                         ..TopicCreateRow::of(name, &nothing, validate_only)

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// Change in one partition of one group. Record counts are upper bounds, because offsets may have gaps.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct OffsetChange {
     pub group: String,
     pub topic: String,

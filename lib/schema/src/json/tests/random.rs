@@ -126,7 +126,7 @@ fn variant(schema: &Value, place: Index, added: &Value) -> Value {
     let (mut pointers, mut variant) = (Vec::new(), schema.clone());
     places(schema, String::new(), &mut pointers);
     match (variant.pointer_mut(place.get::<String>(&pointers)).unwrap(), added) {
-        (Value::Object(keywords), Value::Object(added)) if place.index(1000) % 2 == 0 => {
+        (Value::Object(keywords), Value::Object(added)) if place.index(1000).is_multiple_of(2) => {
             keywords.extend(added.clone())
         }
         (Value::Object(keywords), _) if !keywords.is_empty() => {

@@ -10,15 +10,10 @@ use std::collections::{BTreeMap, BinaryHeap};
 use kr_client::admin::TopicPartition;
 use kr_client::consume::ReadNotice;
 use kr_client::{
-    Chunk, Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan,
-    StartAt,
+    Chunk, Client, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan, RecordRef, StartAt,
 };
 use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
-
-use super::run::Run;
-use crate::context::Context;
-use crate::error::CliError;
 
 /// Number of additional offsets in the first window, for a few transaction markers.
 const SLACK: i64 = 8;
@@ -39,10 +34,9 @@ struct Search {
 }
 
 /// Newest records of all partitions.
-#[derive(Default)]
-pub struct Newest {
+pub struct Newest<T> {
     /// The newest records, oldest first.
-    pub records: Vec<ConsumedRecord>,
+    pub records: Vec<T>,
     /// Log end offsets of the partitions.
     pub ends: BTreeMap<TopicPartition, Offset>,
     /// Partitions that could not be read.
@@ -52,18 +46,20 @@ pub struct Newest {
 }
 
 /// Returns the newest records of partitions, ignoring the start and end positions of the plans.
-pub async fn records(
+///
+/// `select` returns what to keep of a record, or `None` if the record does not count.
+pub async fn find<T>(
     client: &Client,
     plans: &[ReadPlan],
     count: usize,
     options: &ConsumerOptions,
-    run: &mut Run,
-    context: &mut Context,
-) -> Result<Newest, CliError> {
+    mut select: impl AsyncFnMut(&RecordRef<'_>) -> Option<T>,
+) -> Result<Newest<T>, Error> {
     let whole =
         |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
     let whole: Vec<ReadPlan> = plans.iter().map(whole).collect();
-    let mut found = Newest::default();
+    let mut found =
+        Newest { records: Vec::new(), ends: BTreeMap::new(), lost: Vec::new(), notices: Vec::new() };
     let mut ends = Vec::new();
     for (topic_partition, span) in client.spans_now(&whole, options.isolation).await {
         match span {
@@ -82,7 +78,7 @@ pub async fn records(
     if count == 0 {
         return Ok(found);
     }
-    let mut newest: BinaryHeap<Reverse<Ranked>> = BinaryHeap::new();
+    let mut newest: BinaryHeap<Reverse<Ranked<T>>> = BinaryHeap::new();
     loop {
         let windows: Vec<OffsetRange> = searches
             .iter_mut()
@@ -97,7 +93,7 @@ pub async fn records(
             let (topic_partition, read) = match event {
                 ReadEvent::Records(chunk) => (
                     chunk.topic_partition.clone(),
-                    add_records(&mut newest, &chunk, count, run, context).await,
+                    add_records(&mut newest, &chunk, count, &mut select).await,
                 ),
                 ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
                 ReadEvent::Notice { topic_partition, notice } => {
@@ -123,27 +119,22 @@ pub async fn records(
 }
 
 /// Adds the selected records of a chunk that are among the newest `count`. Returns the number of selected records.
-async fn add_records(
-    newest: &mut BinaryHeap<Reverse<Ranked>>,
+async fn add_records<T>(
+    newest: &mut BinaryHeap<Reverse<Ranked<T>>>,
     chunk: &Chunk,
     count: usize,
-    run: &mut Run,
-    context: &mut Context,
+    select: &mut impl AsyncFnMut(&RecordRef<'_>) -> Option<T>,
 ) -> Result<usize, Error> {
     let mut matching = 0;
     for batch in &chunk.batches {
         for record in batch.open()?.records() {
             let record = record?;
-            // `--tail` does not commit, so an unavailable registry is only reported.
-            let _ = run.load_schemas(&record, context).await;
-            if !run.output.selects(&record) {
-                continue;
-            }
+            let Some(kept) = select(&record).await else { continue };
             matching += 1;
             let rank = (record.timestamp_ms.unwrap_or(-1), chunk.topic_partition.clone(), record.offset);
             let is_old = newest.len() >= count && newest.peek().is_some_and(|Reverse(old)| rank < old.rank);
             if !is_old {
-                keep(newest, Ranked { rank, record: record.to_record() }, count);
+                keep(newest, Ranked { rank, record: kept }, count);
             }
         }
     }
@@ -151,7 +142,7 @@ async fn add_records(
 }
 
 /// Adds a record, and drops the oldest one if there are more than `count`.
-fn keep(newest: &mut BinaryHeap<Reverse<Ranked>>, record: Ranked, count: usize) {
+fn keep<T>(newest: &mut BinaryHeap<Reverse<Ranked<T>>>, record: Ranked<T>, count: usize) {
     newest.push(Reverse(record));
     if newest.len() > count {
         newest.pop();
@@ -177,26 +168,26 @@ impl Search {
 }
 
 /// Record that is ordered by its rank.
-struct Ranked {
+struct Ranked<T> {
     rank: Rank,
-    record: ConsumedRecord,
+    record: T,
 }
 
-impl PartialEq for Ranked {
+impl<T> PartialEq for Ranked<T> {
     fn eq(&self, other: &Self) -> bool {
         self.rank == other.rank
     }
 }
 
-impl Eq for Ranked {}
+impl<T> Eq for Ranked<T> {}
 
-impl PartialOrd for Ranked {
+impl<T> PartialOrd for Ranked<T> {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Ord for Ranked {
+impl<T> Ord for Ranked<T> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.rank.cmp(&other.rank)
     }

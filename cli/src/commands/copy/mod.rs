@@ -1,0 +1,250 @@
+//! `kr copy`: copies topics between clusters and archives with [`kr_copy`]. [`source`] opens the side that is read.
+//!
+//! The context first selects the source and then the target, so that the safety rules and the journal are the target's.
+
+mod source;
+
+use std::path::PathBuf;
+
+use kr_client::ProducerOptions;
+use kr_copy::archive::ArchiveCopy;
+use kr_copy::target::{ClusterCopy, TOPIC_PLACEHOLDER, TargetOptions};
+use kr_copy::{Source, TopicCopy};
+use kr_ops::observer::Observer;
+use kr_ops::topic::partition_set::PartitionSet;
+use kr_records::rate::{Rate, parse_rate};
+
+use crate::cluster_identity::cluster_identity;
+use crate::commands::prelude::*;
+use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
+use crate::selection::topics::TopicSelection;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr copy orders payments --from old --to new --verify
+  kr copy orders --from prod --tail 1000 --no-groups
+  kr copy orders --as orders-eu --where 'header(\"region\") == \"eu\"'
+  kr copy --regex '.*' --to-archive backup.kra
+  kr copy --from-archive backup.kra --dry-run
+
+The selected cluster is the side that no option names. The same command continues an interrupted copy, and copies what
+is new.";
+
+const SIDES: &str = "Source and target";
+const SELECTION: &str = "Selection";
+
+/// Arguments of `kr copy`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct CopyArgs {
+    #[command(flatten)]
+    topics: TopicSelection,
+    /// Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
+    #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
+    from: Option<String>,
+    /// Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
+    #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
+    to: Option<String>,
+    /// Read this archive, by default with all its topics; - is standard input
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "tail"], help_heading = SIDES)]
+    from_archive: Option<PathBuf>,
+    /// Write or continue this archive; - is standard output
+    #[arg(long, value_name = "FILE", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
+    to_archive: Option<PathBuf>,
+    /// Name of the target topic; {topic} stands for the name of the source
+    #[arg(long = "as", value_name = "NAME", help_heading = SIDES)]
+    name: Option<String>,
+    /// Replicas per partition of new topics [default: as in the source, at most one per broker]
+    #[arg(short = 'r', long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..), help_heading = SIDES)]
+    replication_factor: Option<i16>,
+    /// Give new topics this config instead of the source's; may be repeated
+    #[arg(short = 'C', long = "config-entry", value_name = "KEY=VALUE", value_parser = topic_config, help_heading = SIDES)]
+    configs: Vec<(String, String)>,
+    /// Also copy to topics that have other records
+    #[arg(long, help_heading = SIDES)]
+    append: bool,
+    /// Only copy these partitions, such as 0,2,4-7; may be repeated
+    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", help_heading = SELECTION)]
+    partitions: Vec<PartitionSet>,
+    /// Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true, help_heading = SELECTION)]
+    offset: Option<String>,
+    /// Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true, help_heading = SELECTION)]
+    until: Option<String>,
+    /// Only copy the last N records of all partitions together, by timestamp
+    #[arg(long, value_name = "N", conflicts_with_all = ["offset", "until"], help_heading = SELECTION)]
+    tail: Option<usize>,
+    /// Only copy records that match, such as `key == "a" && value.amount > 10`
+    #[arg(long = "where", value_name = "EXPR", help_heading = SELECTION)]
+    condition: Option<String>,
+    /// Only copy the offsets of this group; may be repeated [default: all groups, but none within one cluster]
+    #[arg(short = 'g', long = "group", value_name = "GROUP", help_heading = SELECTION)]
+    groups: Vec<String>,
+    /// Copy the offsets of all groups, also within one cluster
+    #[arg(long, conflicts_with = "groups", help_heading = SELECTION)]
+    all_groups: bool,
+    /// Copy no offsets of groups
+    #[arg(long, conflicts_with_all = ["groups", "all_groups"], help_heading = SELECTION)]
+    no_groups: bool,
+    /// Copy no schemas, and leave the schema ids in the records as they are
+    #[arg(long, help_heading = SELECTION)]
+    no_schemas: bool,
+    /// Compare all records of both sides afterwards; with --dry-run, only compare
+    #[arg(long)]
+    verify: bool,
+    /// Maximum rate of reading per second: 100 for records, 1MiB for bytes
+    #[arg(long, value_name = "RATE", value_parser = parse_rate)]
+    rate: Option<Rate>,
+    /// Directory of the files with which a copy to a cluster continues [default: ~/.local/state/kr/copies]
+    #[arg(long, value_name = "DIR")]
+    progress_dir: Option<PathBuf>,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+/// Options that conflict with an archive as the target.
+const ONLY_TO_CLUSTERS: [&str; 7] =
+    ["to", "from_archive", "name", "replication_factor", "configs", "append", "progress_dir"];
+
+impl Item for TopicCopy {
+    const KIND: &'static str = "kr.copy/v1";
+
+    const COLUMNS: Columns<Self> = &[
+        ("SOURCE", |row| Cell::text(&row.source)),
+        ("TARGET", |row| Cell::text(&row.target)),
+        ("PARTITIONS", |row| Cell::number(row.partitions)),
+        ("RECORDS", |row| Cell::number(row.records)),
+        ("SIZE", |row| Cell::maybe(row.bytes.map(kr_text::size::human_bytes))),
+        ("GROUPS", |row| Cell::number(row.offsets.chunk_by(|a, b| a.group == b.group).count())),
+        ("VERIFIED", |row| Cell::maybe(row.verified)),
+        ("OUTCOME", |row| match (row.created, row.records) {
+            (true, _) => Cell::done("created"),
+            (false, 0) => Cell::text("nothing new"),
+            (false, _) => Cell::done("extended"),
+        }),
+    ];
+}
+published!(TopicCopy, "copy");
+
+/// Runs `kr copy`.
+pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    refuse_conflicts(&args.configs)?;
+    check_sides(args, context)?;
+    let selected = context.global.clone();
+    let source = source::open(args, context).await?;
+    if let Some(path) = &args.to_archive {
+        return to_archive(args, source, Some(path.as_path()).filter(|path| *path != "-"), context).await;
+    }
+    if args.from.is_some() || args.to.is_some() {
+        let name = args.from.as_deref().unwrap_or("the source");
+        context.switch_cluster(args.to.as_deref().map_or(selected, |to| context.options_for(to)), name)?;
+    }
+    to_cluster(args, source, context).await
+}
+
+/// Rejects a command line without a target, and options that would have no effect.
+fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
+    let (has_source, has_target) =
+        (args.from.is_some() || args.from_archive.is_some(), args.to.is_some() || args.to_archive.is_some());
+    if !has_source && !has_target && args.name.is_none() {
+        return Err(CliError::usage(
+            "specify a target with --to, --to-archive or --as, or a source with --from",
+        ));
+    }
+    if has_source && has_target && context.global.selects_cluster() {
+        return Err(CliError::usage(
+            "-b, -c, -X and the other options of the selected cluster apply to neither side",
+        )
+        .hint("leave out --from or --to for the side that they describe, or store them in its context"));
+    }
+    if args.to_archive.as_deref().is_some_and(|path| path == "-") {
+        let problem = match () {
+            () if args.verify => "--verify needs an archive in a file",
+            () if args.change.dry_run => return Ok(()),
+            () if context.io.stdout_is_terminal => "an archive is not written to a terminal",
+            () if context.view.format != crate::output::Format::default() => {
+                "-o does not work with an archive on standard output"
+            }
+            () => return Ok(()),
+        };
+        return Err(CliError::usage(problem).hint("use --to-archive FILE"));
+    }
+    Ok(())
+}
+
+async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> Result<Exit, CliError> {
+    let name = args.name.clone().unwrap_or_else(|| TOPIC_PLACEHOLDER.to_owned());
+    if source.contents.topics.len() > 1 && !name.contains(TOPIC_PLACEHOLDER) {
+        return Err(CliError::usage("--as gives several topics the same name")
+            .hint("use a pattern, such as --as 'copy.{topic}'"));
+    }
+    let default_dir = || Some(context.environment.state_dir()?.join("copies"));
+    let progress_dir = args.progress_dir.clone().or_else(default_dir).ok_or_else(|| {
+        CliError::usage("there is no home directory for the progress of the copy")
+            .hint("use --progress-dir DIR")
+    })?;
+    let client = context.client_to_change().await?;
+    let registry = if args.no_schemas { None } else { context.registry()? };
+    let options = TargetOptions {
+        name,
+        replication_factor: args.replication_factor,
+        configs: args.configs.iter().cloned().collect(),
+        appends: args.append,
+        cluster: cluster_identity(&client, &context.environment),
+        progress_dir,
+        delivery_timeout: context.global.timeout.unwrap_or(ProducerOptions::default().delivery_timeout),
+    };
+    let mut copy = ClusterCopy::plan(source, (&client, registry), options, context).await?;
+    let mut report = copy.report();
+    if !report.items.is_empty() {
+        let reviewed = change::review(context, copy.intent()).await?;
+        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
+            copy.run(context).await?;
+            *report = copy.report();
+            Ok(None)
+        })
+        .await?;
+        if args.verify {
+            copy.verify(context).await?;
+        }
+    }
+    show(args, copy.report(), context)
+}
+
+async fn to_archive(
+    args: &CopyArgs,
+    source: Source,
+    path: Option<&std::path::Path>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let mut copy = ArchiveCopy::plan(source, path, context).await?;
+    if !args.change.dry_run {
+        let mut stdout = std::mem::replace(&mut context.io.stdout, Box::new(std::io::sink()));
+        let written = copy.run(&mut stdout, context as &mut dyn Observer).await;
+        // The report must not become part of the archive.
+        context.io.stdout = if path.is_some() { stdout } else { Box::new(std::io::sink()) };
+        written?;
+    }
+    if args.verify && !copy.report().items.is_empty() {
+        copy.verify(context).await?;
+    }
+    let report = copy.report();
+    if path.is_none() && !args.change.dry_run {
+        let records = counted(report.items.iter().map(|topic| topic.records).sum::<u64>(), "record");
+        context.note(&format!("copied {records} of {}", counted(report.items.len(), "topic")));
+    }
+    show(args, report, context)
+}
+
+/// Prints the report. Differences that `--verify` has found give exit code 3.
+fn show(args: &CopyArgs, report: Report<TopicCopy>, context: &mut Context) -> Result<Exit, CliError> {
+    let exit = context.show(&Report {
+        applied: Some(!args.change.dry_run),
+        items: report.items,
+        failures: report.failures.clone(),
+    })?;
+    let only_differs =
+        exit != Exit::DONE && report.failures.iter().all(|failure| failure.kind == Kind::Condition);
+    Ok(if only_differs { Exit::CONDITION } else { exit })
+}

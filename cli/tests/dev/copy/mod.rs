@@ -1,0 +1,148 @@
+//! Tests of `kr copy` between two dev clusters, `old` and `new`.
+
+mod archives;
+mod random;
+mod rights;
+mod schemas;
+
+use std::process::Output;
+
+use serde_json::Value;
+
+use super::{User, text, words};
+
+/// User who has both clusters, and runs commands in the home directory.
+struct Clusters(User);
+
+impl Clusters {
+    fn up(options: &str) -> Self {
+        let clusters = Self(User::new());
+        for name in ["new", "old"] {
+            clusters.done(&format!("dev up -d -n 1 --port 0 --name {name} {options}"));
+        }
+        clusters
+    }
+
+    /// Starts the clusters with `orders` in `old`: the values 0 to 9 of which 0 and 1 are deleted, and a group at 5.
+    fn with_orders(options: &str) -> Self {
+        let clusters = Self::up(options);
+        clusters.done("topic create orders -c old -p 2 -C retention.ms=-1");
+        clusters.produce("orders -c old -p 0", 0..10);
+        clusters.done("topic trim orders -c old -p 0 --to 2 --yes");
+        clusters.done("group create billing -c old -t orders:0 --to 5 --yes");
+        clusters
+    }
+
+    fn kr(&self, line: &str) -> Output {
+        self.0.command(&words(line)).current_dir(self.0.home.path()).output().unwrap()
+    }
+
+    fn done(&self, line: &str) -> String {
+        let output = self.kr(line);
+        assert!(output.status.success(), "{line}: {}", text(&output.stderr));
+        text(&output.stdout)
+    }
+
+    fn item(&self, line: &str) -> Value {
+        super::first_item(&self.done(&format!("{line} -o json")))
+    }
+
+    /// Checks the exit code of a command, and that its standard error has these texts.
+    #[track_caller]
+    fn says(&self, line: &str, code: i32, texts: &[&str]) {
+        let output = self.kr(line);
+        let message = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{line}: {message}");
+        assert!(texts.iter().all(|part| message.contains(part)), "{line}: {message}");
+    }
+
+    fn produce(&self, line: &str, values: std::ops::Range<u32>) {
+        self.0.produce_with(&words(line), values);
+    }
+
+    fn values(&self, line: &str) -> String {
+        self.done(&format!("consume {line}")).replace('\n', " ").trim().to_owned()
+    }
+}
+
+#[test]
+fn second_run_copies_what_is_new_and_does_not_rewind_a_group() {
+    let clusters = Clusters::with_orders("");
+    let copy = "copy orders --from old --to new";
+    assert_eq!(clusters.item(&format!("{copy} --dry-run"))["records"], 8);
+    assert_eq!(clusters.done("topic list -c new -o name"), "");
+    let first = clusters.item(copy);
+    assert_eq!((&first["records"], &first["offsets"][0]["target"]), (&8.into(), &3.into()));
+    assert_eq!(clusters.done("diff old new --section topics,configs"), "no differences\n");
+
+    clusters.produce("orders -c old -p 0", 10..12);
+    assert_eq!(clusters.values("orders -c new -g billing --commit -n 2"), "5 6");
+    clusters.says(copy, 6, &["--yes"]);
+    clusters.says(&format!("{copy} --yes --verify"), 0, &["keeps offset 5 in orders-0"]);
+    assert_eq!(clusters.values("orders -c new -g billing"), "7 8 9 10 11");
+}
+
+#[test]
+fn target_with_other_records_needs_append() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("topic create orders -c new -p 2");
+    clusters.produce("orders -c new -p 0", 100..102);
+    clusters.says(
+        "copy orders --from old --to new",
+        6,
+        &["records that this copy has not written", "--append"],
+    );
+    assert_eq!(clusters.item("copy orders --from old --to new --append --verify")["verified"], 8);
+    assert_eq!(clusters.values("orders -c new -g billing -n 1"), "5");
+    clusters.done("topic create small -c new -p 1");
+    clusters.says("copy orders --from old --to new --as small", 1, &["has 1 partition, and its source 2"]);
+}
+
+#[test]
+fn selections_of_consume_apply() {
+    let clusters = Clusters::with_orders("");
+    for (index, (selection, expected)) in [
+        ("--offset 4:6", "4 5"),
+        ("--offset=-2", "8 9"),
+        ("--tail 2 --where value<8", "6 7"),
+        ("--until 3", "2"),
+        ("-p 1", ""),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let copied = clusters.item(&format!("copy orders -c old --as part-{index} {selection} --verify"));
+        assert_eq!(clusters.values(&format!("part-{index} -c old")), expected, "{selection}");
+        assert_eq!(copied["offsets"], serde_json::json!([]), "groups are not copied within a cluster");
+    }
+    clusters.says("copy orders -c old --to old", 2, &["both a source and a target"]);
+    clusters.says("copy orders --from old --to new -c old", 2, &["apply to neither side"]);
+}
+
+#[test]
+fn deleted_and_changed_records_are_reported() {
+    let clusters = Clusters::with_orders("");
+    let copy = "copy orders --from old --to new --no-groups";
+    clusters.says(&format!("{copy} --until 4 -C retention.ms=3600000"), 0, &["deletes records after 1h"]);
+    clusters.says(
+        &format!("{copy} --verify --dry-run"),
+        3,
+        &["orders-0: 6 records not copied, first at offset 4"],
+    );
+    clusters.done("topic trim orders -c old -p 0 --to 7 --yes");
+    clusters.says(copy, 1, &["offsets 4 to 6 of orders-0 were deleted before they were copied"]);
+    assert_eq!(clusters.values("orders -c new"), "2 3 7 8 9");
+    clusters.done("topic trim orders -c new -p 0 --to 3 --yes");
+    clusters.says(&format!("{copy} --verify"), 3, &["1 record missing in the target, first at offset 7"]);
+    clusters.done("topic delete orders -c new --yes");
+    assert_eq!(clusters.item(&format!("{copy} --verify"))["verified"], 3);
+}
+
+#[test]
+fn undo_removes_the_topic_of_a_copy() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("copy orders --from old --to new");
+    let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
+    clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
+    assert_eq!(clusters.done("topic list -c new -o name"), "");
+}

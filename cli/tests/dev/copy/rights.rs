@@ -1,0 +1,41 @@
+//! Tests that a user with partial rights copies what is allowed, and is told about the rest.
+
+use super::Clusters;
+
+#[test]
+fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
+    let clusters = Clusters::with_orders("--secure");
+    for topic in ["unreadable", "uncreatable", "configless"] {
+        clusters.done(&format!("topic create {topic} -c old -p 1"));
+        clusters.produce(&format!("{topic} -c old"), 0..3);
+    }
+    clusters.done("group create audit -c old -t orders:0 --to 5 --yes");
+    for (name, denials) in [
+        ("old", ["--op read -t unreadable", "--op describe-configs -t configless"]),
+        ("new", ["--op create -t uncreatable", "--op read -g audit"]),
+    ] {
+        clusters.done(&format!("dev add-user mover --name {name}"));
+        let operations = "read,write,create,describe,describe-configs";
+        clusters.done(&format!("acl add -c {name} --allow mover --op {operations} -t * --yes"));
+        clusters.done(&format!("acl add -c {name} --allow mover --op read -g * --yes"));
+        denials.iter().for_each(|denial| {
+            drop(clusters.done(&format!("acl add -c {name} --deny mover {denial} --yes")))
+        });
+        let variables = clusters.done(&format!("dev env --name {name} --user mover"));
+        let file = variables.lines().find_map(|line| line.strip_prefix("export KR_JAVA_CONFIG=")).unwrap();
+        clusters.done(&format!("context import {file} --name {name}-mover"));
+    }
+    let copy =
+        "copy orders unreadable uncreatable configless --from old-mover --to new-mover -g billing -g audit";
+    let named = [
+        "read topic \"unreadable\"",
+        "create topic \"uncreatable\"",
+        "configs of topic \"configless\"",
+        "group \"audit\"",
+    ];
+    clusters.says(copy, 1, &named);
+    assert_eq!(clusters.done("topic list -c new -o name"), "configless\norders\n");
+    assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
+    assert_eq!(clusters.values("configless -c new"), "0 1 2");
+    clusters.says("copy unreadable --from old-mover --to new-mover", 5, &["Read on the topic"]);
+}

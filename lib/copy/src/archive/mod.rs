@@ -1,0 +1,14 @@
+//! Archives: files with the topics, schemas and committed offsets of a copy. `docs/reference/format.md` has their format.
+//!
+//! Each run of a copy appends to the file: contents, then schemas and records, then an end mark. An archive is read to
+//! its end and checked before anything in it is used.
+
+mod frame;
+mod read;
+#[cfg(test)]
+mod tests;
+mod write;
+
+pub(crate) use read::RecordFrames;
+pub use read::{Archive, is_archive};
+pub use write::ArchiveCopy;

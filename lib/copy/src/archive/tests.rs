@@ -1,0 +1,81 @@
+//! Tests that an archive is accepted only if it is complete and unchanged.
+
+use std::io::Write;
+
+use kr_client::{StartAt, StopBefore};
+
+use super::Archive;
+use super::frame::{EndMark, Frame, FrameWriter};
+use crate::batch::tests::batch_of;
+use crate::batch::{Piece, Run};
+use crate::contents::{Contents, SourceTopic, partition_of};
+
+fn run(offsets: std::ops::Range<i64>, pieces: &[(&[Run], i64)]) -> Vec<Frame> {
+    let topic = SourceTopic { partitions: 1, offsets: [(0, offsets)].into(), ..SourceTopic::default() };
+    let contents = Contents { topics: [("t".to_owned(), topic)].into(), ..Contents::default() };
+    let records = pieces.iter().map(|(runs, next)| {
+        Frame::Records(Piece { partition: partition_of("t", 0), batches: vec![batch_of(runs)], next: *next })
+    });
+    [Frame::Contents(contents)]
+        .into_iter()
+        .chain(records)
+        .chain([Frame::End(EndMark { failures: vec![] })])
+        .collect()
+}
+
+fn encoded(frames: impl IntoIterator<Item = Frame>) -> Vec<u8> {
+    let mut writer = FrameWriter { output: Vec::new(), position: 0 };
+    frames.into_iter().for_each(|frame| writer.write(&frame).unwrap());
+    writer.output
+}
+
+async fn open(bytes: &[u8]) -> Result<Archive, String> {
+    let mut file = tempfile::tempfile().unwrap();
+    file.write_all(bytes).unwrap();
+    Archive::open(file, "a.kra", &mut Vec::new()).await.map_err(|error| format!("{error} {:?}", error.hints))
+}
+
+#[tokio::test]
+async fn every_cut_and_every_changed_byte_is_detected() {
+    let bytes = encoded(run(3..20, &[(&[Run(3, 2), Run(9, 1)], 12), (&[Run(12, 4)], 20)]));
+    assert_eq!(open(&bytes).await.unwrap().contents.topics["t"].offsets[&0], 3..20);
+    for at in 0..bytes.len() {
+        let error = open(&bytes[..at]).await.unwrap_err();
+        assert!(error.contains("is incomplete"), "{at}: {error}");
+        let mut changed = bytes.clone();
+        changed[at] ^= 0x10;
+        assert!(open(&changed).await.is_err(), "{at}");
+    }
+    assert!(open(&bytes.repeat(2)).await.unwrap_err().contains("is damaged"));
+}
+
+#[tokio::test]
+async fn missing_frame_is_detected() {
+    let frames = || run(0..4, &[(&[Run(0, 2)], 2), (&[Run(2, 2)], 4)]);
+    let [one, two] = [1, 2].map(|count| encoded(frames().into_iter().take(count)).len());
+    let mut bytes = encoded(frames());
+    bytes.drain(one..two);
+    assert!(open(&bytes).await.unwrap_err().contains(&format!("is damaged after byte {one}")));
+}
+
+#[tokio::test]
+async fn later_run_extends_the_offsets_and_its_cut_names_the_earlier_one() {
+    let first = || run(3..6, &[(&[Run(3, 3)], 6)]);
+    let bytes = encoded(first().into_iter().chain(run(5..10, &[(&[Run(6, 2)], 8)])));
+    let archive = open(&bytes).await.unwrap();
+    assert_eq!(archive.contents.topics["t"].offsets[&0], 3..8);
+    assert_eq!(archive.incomplete, [partition_of("t", 0)].into());
+    let error = open(&bytes[..bytes.len() - 1]).await.unwrap_err();
+    assert!(error.contains(&format!("its first {} bytes", encoded(first()).len())), "{error}");
+}
+
+#[tokio::test]
+async fn times_select_the_first_records_that_reach_them() {
+    let mut archive = open(&encoded(run(3..20, &[(&[Run(3, 2), Run(9, 4)], 20)]))).await.unwrap();
+    let mut contents = archive.contents.clone();
+    archive
+        .narrow(&mut contents, StartAt::Timestamp(4500), Some(StopBefore::Timestamp(11_000)))
+        .await
+        .unwrap();
+    assert_eq!(contents.topics["t"].offsets[&0], 9..11);
+}

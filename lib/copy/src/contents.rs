@@ -1,0 +1,117 @@
+//! Description of everything in a copy except records and schemas. An archive stores it as JSON, so the names of the
+//! fields are part of its format.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use kr_client::admin::TopicPartition;
+use kr_ops::report::Failure;
+use kr_wire::ids::PartitionId;
+use serde::{Deserialize, Serialize};
+
+/// Topics and groups of a source, at the start of a copy.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Contents {
+    /// Id of the cluster that the records come from.
+    pub cluster_id: Option<String>,
+    /// Options that have selected the records. A copy continues only an earlier one with the same text.
+    pub selection: String,
+    /// Topics by name.
+    pub topics: BTreeMap<String, SourceTopic>,
+    /// Groups with committed offsets in these topics, by id.
+    pub groups: BTreeMap<String, SourceGroup>,
+}
+
+/// Topic of a source.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SourceTopic {
+    /// Id of the topic; absent before Kafka 2.8.
+    pub id: Option<String>,
+    /// Number of all partitions.
+    pub partitions: i32,
+    /// Number of replicas.
+    pub replication_factor: i16,
+    /// Configs that the topic sets itself; absent if they could not be read.
+    pub configs: Option<BTreeMap<String, String>>,
+    /// Effective values of the configs that decide which records a topic keeps.
+    pub effective_configs: BTreeMap<String, String>,
+    /// Offsets to copy in each selected partition.
+    pub offsets: BTreeMap<i32, Range<i64>>,
+    /// Oldest timestamp of the records at which the partitions start, in milliseconds since 1970.
+    pub oldest_timestamp: Option<i64>,
+}
+
+/// Group of a source.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SourceGroup {
+    /// True for a share group, whose offsets are start offsets.
+    pub is_share_group: bool,
+    /// Its committed offsets.
+    pub offsets: Vec<SourceOffset>,
+}
+
+/// Committed offset in a source.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SourceOffset {
+    /// Name of the topic.
+    pub topic: String,
+    /// Index of the partition.
+    pub partition: i32,
+    /// Offset of the next record to read.
+    pub offset: i64,
+    /// Metadata of the commit.
+    pub metadata: String,
+}
+
+/// Offsets to read in each partition of a source.
+pub(crate) type Ranges = BTreeMap<TopicPartition, Range<i64>>;
+
+/// Returns the partition of a topic with this index.
+pub(crate) fn partition_of(topic: &str, index: i32) -> TopicPartition {
+    TopicPartition::new(topic, PartitionId(index))
+}
+
+/// Returns true if a topic with these configs is known to be compacted.
+pub(crate) fn is_compacted(configs: &BTreeMap<String, String>) -> bool {
+    configs.get("cleanup.policy").is_some_and(|policy| policy.contains("compact"))
+}
+
+impl SourceTopic {
+    /// Returns a failure if the configs of the topic could not be read.
+    pub(crate) fn missing_configs(&self, name: &str) -> Option<Failure> {
+        let message = format!("did not copy the configs of topic \"{name}\": they could not be read");
+        let hint = "the source needs DescribeConfigs on the topic; a target without them has the defaults of its cluster";
+        self.configs.is_none().then(|| Failure::new("CONFIGS_NOT_COPIED", name, message).hint(hint))
+    }
+}
+
+impl Contents {
+    /// Returns the offsets of all selected partitions.
+    pub(crate) fn ranges(&self) -> Ranges {
+        let mut ranges = Ranges::new();
+        for (name, topic) in &self.topics {
+            ranges.extend(
+                topic.offsets.iter().map(|(index, range)| (partition_of(name, *index), range.clone())),
+            );
+        }
+        ranges
+    }
+
+    /// Returns the offsets of a selected partition.
+    pub(crate) fn range_mut(&mut self, partition: &TopicPartition) -> Option<&mut Range<i64>> {
+        self.topics.get_mut(&*partition.topic)?.offsets.get_mut(&partition.partition.0)
+    }
+
+    /// Removes committed offsets in partitions that are not selected, and groups without any other.
+    pub(crate) fn drop_other_offsets(&mut self) {
+        let is_selected = |committed: &SourceOffset| {
+            self.topics
+                .get(&committed.topic)
+                .is_some_and(|topic| topic.offsets.contains_key(&committed.partition))
+        };
+        self.groups.retain(|_, group| {
+            group.offsets.retain(is_selected);
+            !group.offsets.is_empty()
+        });
+    }
+}

@@ -1,0 +1,99 @@
+//! Turns the batches of a source into those for a target: drops records that are not selected, and replaces schema ids.
+//!
+//! A batch is decompressed only if its records must be examined, and rebuilt only if one of them changes or it is small.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use kr_client::RecordRef;
+use kr_client::admin::TopicPartition;
+use kr_ops::error::OpsError;
+use kr_records::filter::Filter;
+use kr_records::schemas::{Fields, RecordDecoder};
+use kr_wire::batch::Batch;
+use kr_wire::compression::Codec;
+
+use crate::batch::{CopyBatch, Packer, SourceBatch, end_of};
+use crate::schemas::SchemaCopy;
+
+/// Sizes below which a batch is merged with its neighbours, because each batch costs a round trip. Merging compressed
+/// batches is expensive, and merging others is not.
+const SMALL_COMPRESSED_BYTES: usize = 2 * 1024;
+const SMALL_BYTES: usize = 256 * 1024;
+
+/// Rules for the records of a copy.
+#[derive(Debug, Default)]
+pub(crate) struct Converter {
+    /// Filter of `--where`, with the decoder for its fields.
+    pub filter: Option<(Filter, RecordDecoder)>,
+    /// The only offsets to copy, for the partitions that have such a list.
+    pub only: BTreeMap<TopicPartition, BTreeSet<i64>>,
+    /// Schemas, if they are copied.
+    pub schemas: Option<SchemaCopy>,
+}
+
+impl Converter {
+    /// Returns the selected records of the batches whose offsets are in the range.
+    pub async fn convert(
+        &mut self,
+        partition: &TopicPartition,
+        range: &Range<i64>,
+        batches: &[SourceBatch],
+    ) -> Result<Vec<CopyBatch>, OpsError> {
+        let mut packer = Packer::default();
+        let examines = self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
+        for batch in batches {
+            let unchanged = batch.unchanged().filter(|(whole, runs)| {
+                range.contains(&runs[0].0)
+                    && end_of(runs) <= range.end
+                    && (batches.len() == 1 || !is_small(whole))
+            });
+            if !examines && let Some((whole, runs)) = unchanged {
+                packer.push_batch(&whole, runs);
+                continue;
+            }
+            let open = batch.stored.open()?;
+            let (mut kept, mut is_changed) = (Vec::new(), false);
+            for record in batch.records(&open) {
+                let record = record?;
+                let is_listed = self.only.get(partition).is_none_or(|only| only.contains(&record.offset.0));
+                if !is_listed || !range.contains(&record.offset.0) || !self.selects(&record).await? {
+                    is_changed = true;
+                    continue;
+                }
+                let ids = match &mut self.schemas {
+                    Some(schemas) => schemas.new_ids(&record).await?,
+                    None => Fields::default(),
+                };
+                is_changed |= ids.key.is_some() || ids.value.is_some();
+                match unchanged {
+                    Some(_) => kept.push((record, ids)),
+                    None => packer.push(&record, ids),
+                }
+            }
+            match unchanged.filter(|_| !is_changed) {
+                Some((whole, runs)) => packer.push_batch(&whole, runs),
+                None => kept.iter().for_each(|(record, ids)| packer.push(record, *ids)),
+            }
+        }
+        Ok(packer.finish())
+    }
+
+    /// Returns true if a record matches the filter. Fails if the registry does.
+    pub async fn selects(&mut self, record: &RecordRef<'_>) -> Result<bool, kr_registry::Error> {
+        let Some((filter, decoder)) = &mut self.filter else { return Ok(true) };
+        while let Some(missing) = decoder.missing(record, filter.fields()) {
+            decoder.load(missing).await?;
+        }
+        // Without the registry, the filter would select every record that has a schema.
+        if let Some(error) = decoder.outage() {
+            return Err(error.clone());
+        }
+        Ok(filter.holds(record, decoder.decode(record, filter.fields())))
+    }
+}
+
+fn is_small(batch: &Batch<'_>) -> bool {
+    let is_compressed = batch.header.attributes.codec() != Ok(Codec::None);
+    batch.header.size < if is_compressed { SMALL_COMPRESSED_BYTES } else { SMALL_BYTES }
+}

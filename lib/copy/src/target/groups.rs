@@ -1,0 +1,178 @@
+//! Translates the committed offsets of the source, and commits them in the target.
+//!
+//! A group that has gone further in the target on its own keeps its offset, so that a late run does not make it read
+//! records again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{AclOperation, CommittedOffset, GroupType, Offsets, TopicPartition};
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::group::changeable::{ChangeableGroup, find_changeable_groups};
+use kr_ops::group::reset::changes::{GroupChange, offsets_of};
+use kr_ops::group::reset::commit;
+use kr_ops::group::reset::offset_change::OffsetChange;
+use kr_ops::observer::{Event, Observer, warn_each};
+use kr_ops::report::failures;
+use kr_wire::ids::Offset;
+
+use super::ClusterCopy;
+use super::progress::{Entry, ProgressFile};
+use crate::contents::{SourceOffset, partition_of};
+
+const VERB: &str = "set the offsets of";
+
+impl ClusterCopy {
+    /// Returns the state and the offsets in the target of those groups that may be changed. The others become failures.
+    async fn changeable_groups(&mut self, ids: &[String]) -> BTreeMap<String, (ChangeableGroup, Offsets)> {
+        if ids.is_empty() {
+            return BTreeMap::new();
+        }
+        let (mut found, mut refused) = find_changeable_groups(&self.client, ids, VERB, None).await;
+        for failure in refused.iter_mut().filter(|failure| failure.kind == Kind::Refused) {
+            failure.hint =
+                Some("stop its members in the target and copy again, or use --no-groups".to_owned());
+        }
+        let mut existing = found.clone();
+        existing.retain(|_, group| group.state.is_some());
+        let (mut offsets, unreadable) = offsets_of(&self.client, &existing).await;
+        found.retain(|id, _| unreadable.iter().all(|failure| failure.target != *id));
+        self.tally.failures.extend(refused.into_iter().chain(unreadable));
+        found
+            .into_iter()
+            .map(|(id, group)| (id.clone(), (group, offsets.remove(&id).unwrap_or_default())))
+            .collect()
+    }
+
+    /// Returns the partition of the target, and its current offset unless this copy has committed that.
+    fn other_offset(
+        &self,
+        group: &str,
+        source: &SourceOffset,
+        current: &Offsets,
+    ) -> Option<(TopicPartition, Option<i64>)> {
+        let topic = self.topics.get(&source.topic)?;
+        let partition = partition_of(&topic.name, source.partition);
+        let is_own = |offset: &i64| {
+            topic.progress.state.commits.contains(&(group.to_owned(), source.partition, *offset))
+        };
+        let offset = current.get(&partition).map(|committed| committed.offset.0);
+        // An offset in a topic that does not exist yet is left from a deleted one.
+        Some((partition, offset.filter(|offset| !is_own(offset) && topic.new.is_none())))
+    }
+
+    /// Finds the groups whose offsets can be set.
+    pub(super) async fn plan_groups(&mut self) {
+        let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
+        let mut found = self.changeable_groups(&ids).await;
+        let ids: Vec<String> = found.keys().cloned().collect();
+        for denied in failures(kr_ops::denied::groups(&self.client, &ids, AclOperation::Read, VERB).await) {
+            found.remove(&denied.target);
+            self.tally.failures.push(denied);
+        }
+        for (id, (_, current)) in found {
+            let offsets = self.source.contents.groups[&id].offsets.iter();
+            let replaces =
+                offsets.filter_map(|source| self.other_offset(&id, source, &current)?.1).next().is_some();
+            self.groups.insert(id, replaces);
+        }
+        for topic in self.tally.topics.values_mut() {
+            topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
+        }
+    }
+
+    /// Returns the target offsets by source topic, partition and offset, for the partitions that were copied completely.
+    fn translate(&mut self) -> Result<BTreeMap<String, Translation>, OpsError> {
+        let mut wanted: BTreeMap<&str, BTreeSet<(i32, i64)>> = BTreeMap::new();
+        for source in self.source.contents.groups.values().flat_map(|group| &group.offsets) {
+            let partition = partition_of(&source.topic, source.partition);
+            if !self.tally.failed.contains(&partition) && !self.source.incomplete.contains(&partition) {
+                wanted.entry(&source.topic).or_default().insert((source.partition, source.offset));
+            }
+        }
+        let mut translated = BTreeMap::new();
+        for (name, positions) in wanted {
+            let Some(topic) = self.topics.get_mut(name) else { continue };
+            translated
+                .insert(name.to_owned(), topic.with_progress(|progress| progress.translate(positions))?);
+        }
+        Ok(translated)
+    }
+
+    /// Commits the translated offsets.
+    pub(super) async fn commit_offsets(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let translated = self.translate()?;
+        let ids: Vec<String> = self.groups.keys().cloned().collect();
+        let (mut changes, mut warnings) = (Vec::new(), Vec::new());
+        for (id, (standing, current)) in self.changeable_groups(&ids).await {
+            let group = self.source.contents.groups[&id].clone();
+            let is_new_share_group = standing.state.is_none() && group.is_share_group;
+            let group_type = if is_new_share_group { GroupType::Share } else { standing.group_type };
+            let (mut rows, mut copied) = (Vec::new(), BTreeMap::new());
+            for source in &group.offsets {
+                let new = translated
+                    .get(&source.topic)
+                    .and_then(|topic| topic.get(&(source.partition, source.offset)));
+                let Some((&new, (partition, other))) = new.zip(self.other_offset(&id, source, &current))
+                else {
+                    continue;
+                };
+                if let Some(other) = other.filter(|other| *other > new) {
+                    warnings.push(format!(
+                        "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
+                    ));
+                    continue;
+                }
+                let entry = Entry::Commit { group: id.clone(), partition: source.partition, target: new };
+                if let Some(topic) = self.topics.get_mut(&source.topic) {
+                    topic.progress.record(entry);
+                }
+                rows.push(OffsetChange {
+                    group: id.clone(),
+                    topic: partition.topic.to_string(),
+                    partition: source.partition,
+                    new,
+                    ..OffsetChange::default()
+                });
+                // Leader epochs of the source mean nothing in the target.
+                let metadata = source.metadata.clone();
+                copied.insert(
+                    partition,
+                    CommittedOffset { offset: Offset(new), leader_epoch: None, metadata, lag: None },
+                );
+            }
+            changes.push(GroupChange {
+                group: id,
+                group_type,
+                state: standing.state,
+                rows,
+                before: current,
+                copied,
+            });
+        }
+        warn_each(observer, warnings);
+        changes.retain(|change| !change.rows.is_empty());
+        self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
+        let mut events = Vec::new();
+        let sent = commit::send(&self.client, &changes, &mut events).await;
+        let parts = events
+            .into_iter()
+            .filter_map(|event| if let Event::PartCompleted(undo) = event { Some(undo) } else { None });
+        parts
+            .reduce(kr_client::undo::UndoData::and)
+            .into_iter()
+            .for_each(|undo| self.add_undo(undo, observer));
+        self.tally.failures.extend(sent.failures);
+        let set: BTreeMap<_, _> =
+            sent.items.iter().map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect();
+        for topic in self.tally.topics.values_mut() {
+            topic.offsets.retain_mut(|offset| {
+                offset.target = set.get(&(&*offset.group, &*topic.target, offset.partition)).copied();
+                offset.target.is_some()
+            });
+        }
+        Ok(())
+    }
+}
+
+/// Target offsets by partition and source offset.
+type Translation = BTreeMap<(i32, i64), i64>;

@@ -1,0 +1,277 @@
+//! Finds or creates the target topics of a copy.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use kr_client::ErrorCode;
+use kr_client::admin::{AclOperation, ConfigDetail, ConfigTarget, NewTopic};
+use kr_client::cluster_view::Topic;
+use kr_client::undo::UndoData;
+use kr_collections::CollectMap as _;
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::manifest::local_copy::is_foreign_config;
+use kr_ops::observer::{Observer, warn_each};
+use kr_ops::report::Failure;
+use kr_text::count::counted;
+use kr_text::shell::operand;
+
+use super::progress::{CopyIdentity, ProgressFile};
+use super::{ClusterCopy, TOPIC_PLACEHOLDER};
+
+/// Topic in the target.
+#[derive(Debug)]
+pub(super) struct TargetTopic {
+    pub name: String,
+    /// Definition of the topic, if it must be created.
+    pub new: Option<NewTopic>,
+    /// Effective configs, as far as they are known.
+    pub configs: BTreeMap<String, String>,
+    /// True if it has records that this copy has not written.
+    pub has_other_records: bool,
+    /// True if an earlier run has started the copy.
+    pub is_continued: bool,
+    pub progress: ProgressFile,
+}
+
+impl TargetTopic {
+    /// Reads or writes the progress file.
+    pub fn with_progress<T>(
+        &mut self,
+        work: impl FnOnce(&mut ProgressFile) -> io::Result<T>,
+    ) -> Result<T, OpsError> {
+        work(&mut self.progress).map_err(|error| progress_error(&self.name, &self.progress.path, error))
+    }
+}
+
+fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
+    if error.kind() == io::ErrorKind::WouldBlock {
+        return OpsError::new(
+            Kind::Refused,
+            format!("another process is making the same copy to topic \"{topic}\""),
+        );
+    }
+    OpsError::failed(format!("cannot use the progress file {}", path.display()))
+        .caused_by(error)
+        .hint("select another directory with --progress-dir")
+}
+
+impl ClusterCopy {
+    /// Finds the existing targets, and lets the cluster validate the others.
+    pub(super) async fn plan_topics(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let is_same_cluster =
+            self.options.cluster.is_some() && self.source.contents.cluster_id == self.options.cluster;
+        for (source, described) in &self.source.contents.topics {
+            let name = self.options.name.replace(TOPIC_PLACEHOLDER, source);
+            if is_same_cluster
+                && self.source.client().is_some()
+                && self.source.contents.topics.contains_key(&name)
+            {
+                return Err(OpsError::usage(format!("topic \"{name}\" is both a source and a target"))
+                    .hint("select another cluster with --to, or another name with --as"));
+            }
+            let identity = CopyIdentity {
+                source_cluster: self.source.contents.cluster_id.clone(),
+                source_topic: source.clone(),
+                source_topic_id: described.id.clone(),
+                selection: self.source.contents.selection.clone(),
+                target_cluster: self.options.cluster.clone(),
+                target_topic: name.clone(),
+            };
+            let progress = ProgressFile::open(&self.options.progress_dir, identity)
+                .map_err(|(path, error)| progress_error(&name, &path, error))?;
+            let configs = BTreeMap::new();
+            let topic = TargetTopic {
+                name,
+                new: None,
+                configs,
+                has_other_records: false,
+                is_continued: false,
+                progress,
+            };
+            self.topics.insert(source.clone(), topic);
+        }
+        let sources = self.sources_by_target();
+        let names: Vec<&str> = sources.keys().map(String::as_str).collect();
+        if names.is_empty() {
+            return Ok(());
+        }
+        let (mut existing, mut missing) = (Vec::new(), Vec::new());
+        for (name, described) in self.client.describe_topics(&names).await? {
+            let Some(source) = sources.get(&name) else { continue };
+            match described {
+                Ok(topic) => existing.push((source.clone(), topic)),
+                Err(error) if error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => {
+                    missing.push(source.clone())
+                }
+                Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
+            }
+        }
+        self.plan_new(&missing, observer).await?;
+        self.plan_existing(existing, observer).await?;
+        let names: Vec<&str> = self.topics.values().map(|topic| topic.name.as_str()).collect();
+        for (name, denied) in
+            kr_ops::denied::topics(&self.client, &names, AclOperation::Write, "write to").await
+        {
+            denied
+                .err()
+                .into_iter()
+                .for_each(|error| self.drop_topic(&sources[&name], Failure::of(&name, &error)));
+        }
+        Ok(())
+    }
+
+    fn sources_by_target(&self) -> BTreeMap<String, String> {
+        self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect_map()
+    }
+
+    async fn plan_new(&mut self, sources: &[String], observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
+        let mut warnings = Vec::new();
+        for source in sources {
+            let (described, Some(topic)) =
+                (&self.source.contents.topics[source], self.topics.get_mut(source))
+            else {
+                continue;
+            };
+            let replicas =
+                self.options.replication_factor.unwrap_or(described.replication_factor.min(brokers));
+            if self.options.replication_factor.is_none() && replicas < described.replication_factor {
+                let (name, usual) = (&topic.name, described.replication_factor);
+                let brokers = counted(brokers, "running broker");
+                warnings.push(format!(
+                    "{name} gets {replicas} instead of {usual} replicas, as the target has {brokers}"
+                ));
+            }
+            let mut configs = described.configs.clone().unwrap_or_default();
+            configs.extend(self.options.configs.clone());
+            topic.new = Some(NewTopic {
+                name: topic.name.clone(),
+                partitions: Some(described.partitions),
+                replication_factor: Some(replicas),
+                assignments: Vec::new(),
+                configs,
+            });
+            topic.progress.restart(None);
+            self.tally.failures.extend(described.missing_configs(source));
+        }
+        warn_each(observer, warnings);
+        self.validate(sources.to_vec(), observer).await
+    }
+
+    /// Lets the cluster check new topics. A topic that it rejects loses the configs of other releases and vendors.
+    async fn validate(
+        &mut self,
+        mut sources: Vec<String>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let (by_target, mut warnings) = (self.sources_by_target(), Vec::new());
+        while !sources.is_empty() {
+            let new: Vec<NewTopic> =
+                sources.drain(..).filter_map(|name| self.topics.get(&name)?.new.clone()).collect();
+            for (name, result) in self.client.create_topics(&new, true).await? {
+                let Some(source) = by_target.get(&name) else { continue };
+                let Some(TargetTopic { new: Some(new), configs, .. }) = self.topics.get_mut(source) else {
+                    continue;
+                };
+                let is_foreign = |(key, value): &(&String, &String)| {
+                    is_foreign_config(key, value) && !self.options.configs.contains_key(*key)
+                };
+                let foreign: Vec<String> =
+                    new.configs.iter().filter(is_foreign).map(|(key, _)| key.clone()).collect();
+                match result {
+                    Ok(created) if created.configs.is_empty() => configs.clone_from(&new.configs),
+                    Ok(created) => *configs = created.configs,
+                    Err(error) if error.code() == Some(ErrorCode::INVALID_CONFIG) && !foreign.is_empty() => {
+                        new.configs.retain(|key, _| !foreign.contains(key));
+                        warnings.push(format!(
+                            "{name} does not get {}, which the target rejects",
+                            foreign.join(", ")
+                        ));
+                        sources.push(source.clone());
+                    }
+                    Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
+                }
+            }
+        }
+        warn_each(observer, warnings);
+        Ok(())
+    }
+
+    async fn plan_existing(
+        &mut self,
+        existing: Vec<(String, Topic)>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        if existing.is_empty() {
+            return Ok(());
+        }
+        let targets: Vec<_> =
+            existing.iter().map(|(_, topic)| ConfigTarget::Topic(topic.name.clone())).collect();
+        let described = self.client.describe_all_configs(&targets, ConfigDetail::default()).await?;
+        let (mut described, mut warnings) = (described.into_iter().collect_map(), Vec::new());
+        for ((source, found), target) in existing.iter().zip(&targets) {
+            let (name, has) = (&found.name, found.partitions.len());
+            let needs = usize::try_from(self.source.contents.topics[source].partitions).unwrap_or(0);
+            let Some(topic) = self.topics.get_mut(source) else { continue };
+            let entries = described.remove(target).and_then(Result::ok).unwrap_or_default();
+            topic.configs =
+                entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map();
+            let other_config =
+                self.options.configs.iter().any(|(key, value)| topic.configs.get(key) != Some(value));
+            let other_replicas = self.options.replication_factor.is_some_and(|wanted| {
+                found.partitions.iter().any(|partition| i16::try_from(partition.replicas.len()) != Ok(wanted))
+            });
+            warnings.extend((other_config || other_replicas).then(|| {
+                format!(
+                    "{name} exists and keeps its replicas and configs: -r and -C apply only to new topics"
+                )
+            }));
+            let sizes = format!("topic \"{name}\" has {}, and its source {needs}", counted(has, "partition"));
+            if found.is_internal {
+                let message = format!("did not copy to \"{name}\": it is an internal topic of Kafka");
+                self.drop_topic(
+                    source,
+                    Failure { kind: Kind::Refused, ..Failure::new("REFUSED", name, message) },
+                );
+            } else if has < needs {
+                let hint = format!("add partitions with `kr topic add-partitions {} {needs}`", operand(name));
+                self.drop_topic(source, Failure::new("TOO_FEW_PARTITIONS", name, sizes).hint(hint));
+            } else if has > needs {
+                warnings.push(format!("{sizes}: producers will put the same keys into other partitions"));
+            }
+        }
+        warn_each(observer, warnings);
+        self.resume(existing).await;
+        Ok(())
+    }
+
+    /// Creates the new topics.
+    pub(super) async fn create_topics(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let new: Vec<NewTopic> = self.topics.values().filter_map(|topic| topic.new.clone()).collect();
+        if new.is_empty() {
+            return Ok(());
+        }
+        let (sources, mut created) = (self.sources_by_target(), BTreeMap::new());
+        for (name, result) in self.client.create_topics(&new, false).await? {
+            let Some(source) = sources.get(&name) else { continue };
+            match result {
+                Ok(topic) => {
+                    let id = topic.id.map(|id| id.to_string());
+                    self.topics
+                        .get_mut(source)
+                        .into_iter()
+                        .for_each(|topic| topic.progress.restart(id.clone()));
+                    created.insert(name, id);
+                }
+                // A response was lost, or another client was faster. The next run examines the topic.
+                Err(error) if error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS) => {
+                    self.drop_topic(source, Failure::of(&name, &error).hint("run the command again"));
+                }
+                Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
+            }
+        }
+        self.add_undo(UndoData::DeleteTopics { topics: created }, observer);
+        Ok(())
+    }
+}

@@ -1,0 +1,168 @@
+//! The step that copies records into topics, and the configs with which a target would change or delete them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kr_client::safety::Operation;
+use kr_text::count::counted;
+use kr_text::duration::show_duration;
+use kr_text::local_time::show_time;
+use kr_text::size::human_bytes;
+
+use super::verdict::{Review, Risk, Step};
+use crate::change::{CopiedTopic, RecordCopy};
+
+/// Configs that decide which records a topic accepts and keeps.
+pub const RETAINING_CONFIGS: [&str; 5] =
+    ["cleanup.policy", "max.message.bytes", "message.timestamp.type", "retention.bytes", "retention.ms"];
+
+/// Configs that limit the age of a new record; the second was replaced by the first in Kafka 3.6.
+const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"];
+
+pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
+    let mut step =
+        Step::new(format!("copy {}", counted(copy.topics.len(), "topic")), Operation::PRODUCE, Risk::Routine);
+    let mut losses = Vec::new();
+    for topic in &copy.topics {
+        let after = if topic.has_other_records { ", after the records that it has" } else { "" };
+        step.effects.push(format!("{} gets up to {}{after}", topic.name, counted(topic.offsets, "record")));
+        step.targets.push(topic.name.clone());
+        losses.extend((topic.offsets > 0).then(|| losses_of(topic, copy.now_ms)).into_iter().flatten());
+    }
+    if !losses.is_empty() || copy.topics.iter().any(|topic| topic.has_other_records) {
+        step.risk = Risk::Careful;
+    }
+    review.warn(losses);
+    step.operations.extend((!copy.groups.is_empty()).then_some(Operation::GROUP_OFFSETS_SET));
+    for (group, replaces) in &copy.groups {
+        let instead = if *replaces { ", instead of those that it has" } else { "" };
+        step.effects.push(format!("group {group} gets the offsets of the source{instead}"));
+        step.targets.push(group.clone());
+        step.risk = if *replaces { Risk::Lossy } else { step.risk };
+    }
+    step
+}
+
+/// Returns a limit, or `None` if it is unknown. No limit is the largest number.
+fn limit(configs: &BTreeMap<String, String>, key: &str) -> Option<i64> {
+    configs.get(key)?.trim().parse().ok().map(|value: i64| if value < 0 { i64::MAX } else { value })
+}
+
+fn has_policy(configs: &BTreeMap<String, String>, policy: &str) -> Option<bool> {
+    configs.get("cleanup.policy").map(|policies| policies.contains(policy))
+}
+
+/// Describes how the target would change, reject or delete the copied records.
+fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
+    let CopiedTopic { name, source_configs: source, target_configs: target, .. } = topic;
+    let mut losses = Vec::new();
+    let mut add = |text: String, key: &str, remedy: &str| {
+        losses.push(format!("{name} {text} ({key}={}); {key}={remedy} prevents that", target[key]));
+    };
+    let lower = |key| limit(target, key).zip(limit(source, key)).filter(|(own, usual)| own < usual);
+    let exceeded = |key| {
+        topic.oldest_ms.filter(|ms| limit(target, key).is_some_and(|most| now_ms.saturating_sub(*ms) > most))
+    };
+    let replaces_times = target.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime");
+    if replaces_times {
+        add(
+            "replaces the timestamps with the time of the copy".to_owned(),
+            "message.timestamp.type",
+            "CreateTime",
+        );
+    } else if let Some((key, ms)) = AGE_LIMITS.into_iter().find_map(|key| Some((key, exceeded(key)?))) {
+        add(format!("rejects old records, such as those from {}", show_time(ms)), key, &i64::MAX.to_string());
+    }
+    if has_policy(target, "delete") != Some(false) {
+        let had_no_retention = has_policy(source, "delete") == Some(false);
+        if let Some(ms) = exceeded("retention.ms").filter(|_| !replaces_times) {
+            add(
+                format!("will soon delete old records, such as those from {}", show_time(ms)),
+                "retention.ms",
+                "-1",
+            );
+        } else if let Some(own) = limit(target, "retention.ms").filter(|own| *own < i64::MAX)
+            && (had_no_retention || lower("retention.ms").is_some())
+        {
+            let time = show_duration(Duration::from_millis(own.unsigned_abs()));
+            add(format!("deletes records after {time}, earlier than the source"), "retention.ms", "-1");
+        }
+        if let Some((own, _)) = lower("retention.bytes") {
+            let size = human_bytes(own.unsigned_abs());
+            add(format!("keeps only {size} per partition, less than the source"), "retention.bytes", "-1");
+        }
+    }
+    if has_policy(target, "compact") == Some(true) && has_policy(source, "compact") == Some(false) {
+        add(
+            "keeps only the newest record of each key, unlike the source".to_owned(),
+            "cleanup.policy",
+            "delete",
+        );
+    }
+    if let Some((_, usual)) = lower("max.message.bytes") {
+        add(
+            "rejects large records that the source accepts".to_owned(),
+            "max.message.bytes",
+            &usual.to_string(),
+        );
+    }
+    if !target.contains_key("retention.ms") {
+        losses.push(format!(
+            "cannot read the configs of {name} in the target, which may change or delete the records"
+        ));
+    }
+    losses
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY: i64 = 86_400_000;
+
+    /// Returns the keys that the warnings name, for a source whose oldest record is two days old.
+    fn warned_keys(changed: &[(&str, &str)]) -> Vec<String> {
+        let usual = [
+            ("cleanup.policy", "delete"),
+            ("max.message.bytes", "1000"),
+            ("message.timestamp.type", "CreateTime"),
+            ("retention.bytes", "-1"),
+            ("retention.ms", "604800000"),
+        ];
+        let configs = |more: &[(&str, &str)]| {
+            usual.iter().chain(more).map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
+        };
+        let topic = CopiedTopic {
+            name: "t".to_owned(),
+            offsets: 1,
+            has_other_records: false,
+            oldest_ms: Some(8 * DAY),
+            source_configs: configs(&[]),
+            target_configs: configs(changed),
+        };
+        let key =
+            |text: String| text.rsplit("; ").next().and_then(|end| end.split('=').next()).unwrap().to_owned();
+        losses_of(&topic, 10 * DAY).into_iter().map(key).collect()
+    }
+
+    #[test]
+    fn each_config_that_changes_or_deletes_records_is_named() {
+        for (key, value) in [
+            ("cleanup.policy", "compact,delete"),
+            ("max.message.bytes", "999"),
+            ("message.timestamp.type", "LogAppendTime"),
+            ("message.timestamp.before.max.ms", "86400000"),
+            ("retention.bytes", "5000"),
+            ("retention.ms", "86400000"),
+            ("retention.ms", "259200000"),
+        ] {
+            assert_eq!(warned_keys(&[(key, value)]), [key]);
+        }
+    }
+
+    #[test]
+    fn target_that_keeps_as_much_as_the_source_has_no_warning() {
+        assert_eq!(warned_keys(&[]), [""; 0]);
+        assert_eq!(warned_keys(&[("retention.ms", "-1"), ("max.message.bytes", "2000")]), [""; 0]);
+    }
+}
