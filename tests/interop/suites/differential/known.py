@@ -44,12 +44,25 @@ KNOWN = {
         _seen("CreateTopics", "Topics.Configs", r"\[\]", "None"),
         _seen("(Renew|Expire)DelegationToken", "ExpiryTimestampMs", "0", "-1"),
         _seen("ElectLeaders", "ReplicaElectionResults.length", mutation="ElectionType=.*"),
+        _seen("ElectLeaders", "ReplicaElectionResults.length", ours="0", listener="controller"),
     ],
     "A fetch session has no partitions.": [_seen("Fetch", "SessionId", "0"), _seen("Fetch", "SessionId", ours="0")],
     "ListOffsets asks for the highest timestamp, and its record was deleted.": [
         _seen("ListOffsets", "Topics.Partitions.(Offset|Timestamp|LeaderEpoch)", r"\d+", mutation="after deletion"),
     ],
     "The first fetch of a share session finds no records.": [_seen("ShareFetch", "Responses.length", "1", "0")],
+    "A partition was added to a share session, and has no records or does not exist.": [
+        _seen("ShareFetch", "Responses(.Partitions)?.length", "2", "1"),
+    ],
+    "A `read_committed` fetch ends before an aborted transaction.": [_seen("Fetch", ".*AbortedTransactions.length", "1", "0")],
+    "The broker compresses a batch.": [_seen("DescribeLogDirs", ".*PartitionSize", r"[1-9]\d*", r"[1-9]\d*")],
+    "A consumer group uses the server-side assignor `range`, and its members have different subscriptions.": [
+        _seen("ConsumerGroupDescribe", r"Groups\.Members\.TargetAssignment\..*"),
+    ],
+    "A reassignment replaces one that is still running.": [_seen("ListPartitionReassignments", "Topics.*", mutation="replaced")],
+    "A controller refuses a Fetch of version 16 because of an old epoch.": [
+        _seen("Fetch", "NodeEndpoints", _MISSING, "list", listener="controller"),
+    ],
     "The internal topic of a coordinator does not exist.": [_seen(_ANY, _CODE, "16", "15")],
     "A leader proposes the ISR that its partition already has.": [_seen("AlterPartition", "Topics.Partitions.PartitionEpoch")],
     "A broker gets a `log.retention.ms` of 0 or below -1.": [_seen(_ALTER_CONFIGS, _CODE, "0", "42", "retention")],
@@ -72,11 +85,13 @@ KNOWN = {
         _seen("DescribeDelegationToken|FetchSnapshot", _CODE, "-1", listener="controller"),
         _seen(f"{_ACLS}|AddPartitionsToTxn", "Connection", _CLOSED, mutation=".+"),
         _seen("Fetch", "Connection", ours=_CLOSED, mutation="IsolationLevel=.*"),
+        _seen("JoinGroup", "ErrorCode", "-1", "25"),
     ],
     "A request names an item twice, or a topic without partitions.": [
         _seen(_ANY, r".*\.length", mutation=".*=twice|.*(Topics|Partitions|PartitionData|PartitionIndexes)=empty"),
         _seen(_ANY, r"(Responses|Results|Topics)\.length", mutation=r"\w*Names=other|Topics.(Topic)?Name=other"),
-        _seen("Fetch|ListOffsets|DeleteRecords|AddPartitionsToTxn", r".*\.length", mutation=r".*Partition(s|Index)?=[01]"),
+        _seen("Fetch|ListOffsets|DeleteRecords|AddPartitionsToTxn", r".*\.length", mutation=r".*Partition(s|Index)?=[0-3]"),
+        _seen("AddPartitionsToTxn", _CODE, "0", "51", "Transactions=twice"),
         _seen(f"AlterClientQuotas|{_ALTER_CONFIGS}", _CODE, ours="42", mutation=".*(Entity|Configs)=twice"),
     ],
     "A batch is malformed.": [_seen("Produce", _CODE, "2|87", "2|87", _BATCH + ".*")],
@@ -89,15 +104,21 @@ KNOWN = {
     "A fetch without topics switches its session between topic names and ids.": [
         _seen("Fetch", "Connection|ErrorCode", r"106|\[106\]")
     ],
+    "OffsetFetch has the topic id zero, or ShareAcknowledge acknowledges nothing for an unknown topic.": [
+        _seen("OffsetFetch", "Groups.Topics.length", "1", "0", ".*TopicId=zero"),
+        _seen("ShareAcknowledge", "Responses.length", "1", "0", "Topics.(TopicId|Partitions.PartitionIndex)=.*"),
+    ],
     "An epoch, an acknowledged offset or the id of a leader is negative.": [
         _seen("OffsetForLeaderEpoch|InitProducerId", _ANY, mutation=".*Epoch=-2"),
         _seen("ShareFetch|ShareAcknowledge", _CODE, ours="42", mutation=r".*Offset=-\d"),
         _seen("(Begin|End)QuorumEpoch", _CODE, ours="42", mutation=r".*LeaderId=-\d"),
+        _seen("Vote", "ErrorCode", "0", "42", r".*ReplicaId=-\d"),
+        _seen("WriteTxnMarkers", _CODE, "52", "0", ".*CoordinatorEpoch=-2"),
     ],
     "A controller gets a Fetch below version 13.": [_seen("Fetch", "ErrorCode", "42", "0", listener="controller")],
     "An ACL filter has an unknown type or operation.": [_seen("DeleteAcls", _CODE, "42", "0", mutation=_A_NUMBER)],
     "A change of configs appends an empty element to a list, or subtracts from a list without a value.": [
-        _seen("IncrementalAlterConfigs", _CODE, "40|42", "0", "odd list|.*ConfigOperation=[23]")
+        _seen("IncrementalAlterConfigs", _CODE, "40|42", "0", "odd list|.*ConfigOperation=[23]|.*Value=empty")
     ],
     "A change of configs that is sent to a controller has a null value or an unknown resource type.": [
         _seen(_ALTER_CONFIGS, _CODE, "0|35|40", "42", ".*(Value=null|ResourceType=.*)", "controller"),
@@ -107,7 +128,9 @@ KNOWN = {
         _seen("(Add|Remove|Update)RaftVoter|DescribeClientQuotas", "ErrorCode", "42|127", "35"),
         _seen("Envelope", "ErrorCode", "35", "42", "RequestData=.*"),
         _seen("Vote", _CODE, "42", "74"),
-        _seen("FetchSnapshot", "ErrorCode", "42", "3", ".*=empty"),
+        _seen("FetchSnapshot", "ErrorCode", "42", "3", ".*=(empty|twice)"),
+        _seen("Produce", _CODE, "87", "[1-9].*", _BATCH + "{'wrong_length': -?1}"),
+        _seen("AlterConfigs", _CODE, "42", "40"),
     ],
 }
 

@@ -6,7 +6,7 @@ The brokers of a scenario exist only as registrations. Requests of the quorum ha
 import struct
 import uuid
 
-from differential.scenario import succeeded
+from differential.scenario import Ended, succeeded
 from differential.side import INVENTED_NUMBER, Target
 
 METADATA_TOPIC, METADATA_TOPIC_ID = "__cluster_metadata", uuid.UUID(int=1)
@@ -67,7 +67,13 @@ class Brokers:
     def reassign(self):
         s = self.s
         topics = [{"Name": self.topic, "Partitions": [{"Replicas": s.one_of(None, s.some_of(BROKERS), s.some_of(BROKERS))}]}]
+        everything = _TIMEOUT | {"Topics": None}
+        was_moving = s.on_each("ListPartitionReassignments", 0, everything)[0]["Topics"]
         s.ask("AlterPartitionReassignments", _TIMEOUT | {"Topics": topics}, ["Replicas"] if s.nodes != [1] else [], instead=True)
+        if was_moving and topics[0]["Partitions"][0]["Replicas"]:
+            s.send("ListPartitionReassignments", everything, note="replaced")
+            # The partition may now differ between the clusters.
+            raise Ended
         s.ask("ListPartitionReassignments", _TIMEOUT | {"Topics": s.one_of(None, [{"Name": self.topic, "PartitionIndexes": [0]}])})
 
     def assign_directory(self):
@@ -107,14 +113,14 @@ def quorum(s):
     for side in s.sides:
         side.quorum()
     cluster, stranger = {"ClusterId": s.one_of(None, "<cluster id>")}, {"VoterId": 77, "VoterDirectoryId": uuid.UUID(int=7000)}
-    epochs = ["ReplicaEpoch", "LeaderEpoch", "CurrentLeaderEpoch"]
+    epochs = ["ReplicaEpoch", "LeaderEpoch", "CurrentLeaderEpoch", "LastOffsetEpoch", "LastFetchedEpoch"]
 
     def ask(api, partition, **fields):
         topic = {"TopicName": METADATA_TOPIC, "Name": METADATA_TOPIC, "Topic": METADATA_TOPIC, "TopicId": METADATA_TOPIC_ID}
         request = cluster | fields | {"Topics": [topic | {"Partitions": [partition]}]}
         # A fetch with an id would add an observer to the quorum.
         observer = ["ReplicaId"] if "Fetch" in api else []
-        s.ask(api, request, [*epochs, "FetchOffset", "LastFetchedEpoch", "EndOffset", *observer], to=Target("controller", "active"))
+        s.ask(api, request, [*epochs, "FetchOffset", "EndOffset", *observer], to=Target("controller", "active"))
 
     epoch = lambda: s.one_of(0, "<quorum epoch>")
     voter = cluster | stranger | _TIMEOUT | {"Listeners": _listeners("CONTROLLER")}

@@ -32,6 +32,7 @@ class Plan:
     def one_node(self):
         with Clusters(self._schemas) as clusters:
             self._run(clusters, _OPEN, 0.65)
+            self._run_one(clusters, records.removed_versions)
             self._send_missing_versions(clusters)
             self._run_one(clusters, administration.internal_topics_deleted)
 

@@ -99,8 +99,13 @@ class Log:
 def plain_records(s):
     log = Log(s, s.create_topic("topic", configs=s.one_of(*_CONFIGS)), 2)
     s.perform(30, *[log.produce] * 5, *log.readers(), log.fetch_in_session, log.delete_records, log.log_dirs)
-    # Brokers advertise these versions for old clients of librdkafka, but do not serve them.
-    s.send("Produce", _unmutated_write(s, log), versions=range(3))
+
+
+def removed_versions(s):
+    """Brokers advertise these versions of Produce for old clients of librdkafka, but do not serve them."""
+    log = Log(s, s.create_topic("topic"), 2)
+    for version in range(3):
+        s.send("Produce", _unmutated_write(s, log), versions=[version])
 
 
 def records_of_other_leaders(s):

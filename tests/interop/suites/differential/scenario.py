@@ -64,7 +64,8 @@ class Difference:
 
 
 def _short(value):
-    return type(value).__name__ if isinstance(value, dict | list) and value else repr(value)[:60]
+    is_nested = isinstance(value, dict) or isinstance(value, list) and any(isinstance(item, dict) for item in value)
+    return type(value).__name__ if is_nested and value else repr(value)[:60]
 
 
 @dataclasses.dataclass
