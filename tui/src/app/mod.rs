@@ -300,10 +300,10 @@ impl Core {
         // The core only asks for formats that the page has.
         let Some((name, text)) = export::file(&self.model, format) else { return };
         let path = self.directory.join(&name);
-        let results = self.results.clone();
+        let (results, written) = (self.results.clone(), export::written(&self.model, format));
         tokio::spawn(async move {
             let note = match write_new(&path, &text).await {
-                Ok(()) => format!("written: {}", path.display()),
+                Ok(()) => format!("{written}: {}", path.display()),
                 Err(error) => format!("cannot write {}: {error}", path.display()),
             };
             let _ = results.send(TaskResult::Exported(note)).await;

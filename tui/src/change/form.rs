@@ -9,7 +9,7 @@ use kr_monitor::format::counted;
 use kr_monitor::format::words::ids;
 use kr_monitor::snapshot::unrecorded::EffectiveConfig;
 use kr_monitor::state::ClusterState;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 
 use super::{ChangeRequest, RiskLevel, TopicDraft};
 
@@ -20,6 +20,8 @@ pub enum FormKind {
     Reset(Arc<str>),
     /// New replicas of a partition.
     Replicas(TopicPartition),
+    /// Target of the record at an offset.
+    ResendTo(TopicPartition, Offset),
     /// New topic.
     CreateTopic,
     /// New number of partitions of a topic.
@@ -34,6 +36,7 @@ impl FormKind {
         match self {
             Self::Reset(group) => format!("Reset the offsets of {group}"),
             Self::Replicas(partition) => format!("Move the replicas of {partition}"),
+            Self::ResendTo(partition, offset) => format!("Send offset {offset} of {partition} to a topic"),
             Self::CreateTopic => "Create a topic".to_owned(),
             Self::AddPartitions(topic) => format!("Add partitions to {topic}"),
             Self::EditConfig(topic) => format!("Edit a config of {topic}"),
@@ -50,6 +53,7 @@ impl FormKind {
         match self {
             Self::Reset(_) => &[("position", "earliest, latest, OFFSET, +N, -N, TIME, -1h or group:OTHER")],
             Self::Replicas(_) => &[("brokers", "ids separated by commas, the preferred leader first")],
+            Self::ResendTo(..) => &[("topic", "an existing topic")],
             Self::CreateTopic => &[
                 ("name", "letters, digits, '.', '_' and '-'"),
                 ("partitions", "empty for the default of the cluster"),
@@ -138,6 +142,9 @@ impl Form {
             FormKind::Reset(group) => ChangeRequest::ResetOffsets(group.clone(), first),
             FormKind::Replicas(partition) => {
                 ChangeRequest::Reassign(partition.clone(), brokers(&first).map_err(in_field(0))?)
+            }
+            FormKind::ResendTo(partition, offset) => {
+                ChangeRequest::Resend { partition: partition.clone(), offset: *offset, to: Some(first) }
             }
             FormKind::CreateTopic => {
                 let optional =

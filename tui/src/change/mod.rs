@@ -18,7 +18,7 @@ use kr_client::admin::TopicPartition;
 use kr_monitor::format::words::{count_more, ids};
 use kr_monitor::lab::Fault;
 use kr_text::shell::{quoted, word};
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 
 kr_text::named_enum! {
     /// Risk of a change.
@@ -79,6 +79,24 @@ pub enum ChangeRequest {
     Drain(NodeId),
     /// Resets the committed offsets of a group to a position such as `earliest`, `-1h` or an offset.
     ResetOffsets(Arc<str>, String),
+    /// Sets the committed offset of a group in one partition to the offset after `last`.
+    SkipRecords {
+        /// Group id.
+        group: Arc<str>,
+        /// Partition.
+        partition: TopicPartition,
+        /// Offset of the last record to skip.
+        last: Offset,
+    },
+    /// Sends a record again.
+    Resend {
+        /// Partition of the record.
+        partition: TopicPartition,
+        /// Its offset.
+        offset: Offset,
+        /// Target; by default the origin of a dead letter, or else the record's own topic.
+        to: Option<String>,
+    },
     /// Creates a topic.
     CreateTopic(TopicDraft),
     /// Raises the number of partitions of a topic to this total.
@@ -150,6 +168,8 @@ impl ChangeRequest {
             | Self::Reassign(..)
             | Self::Drain(_)
             | Self::ResetOffsets(..)
+            | Self::SkipRecords { .. }
+            | Self::Resend { .. }
             | Self::AddPartitions(..)
             | Self::EditConfig { .. }
             | Self::AbortTransaction(..)
@@ -174,6 +194,10 @@ impl ChangeRequest {
             Self::Reassign(partition, _) => format!("Move the replicas of {partition}?"),
             Self::Drain(broker) => format!("Move all replicas away from broker {broker}?"),
             Self::ResetOffsets(group, _) => format!("Reset the offsets of group {group}?"),
+            Self::SkipRecords { group, partition, last } => {
+                format!("Let group {group} continue after offset {last} of {partition}?")
+            }
+            Self::Resend { partition, offset, .. } => format!("Send offset {offset} of {partition} again?"),
             Self::CreateTopic(topic) => format!("Create topic {}?", topic.name),
             Self::AddPartitions(topic, total) => format!("Grow topic {topic} to {total} partitions?"),
             Self::EditConfig { topic, key, value: Some(_) } => format!("Set {key} of topic {topic}?"),
@@ -202,6 +226,10 @@ impl ChangeRequest {
             Self::Reassign(partition, to) => format!("AlterPartitionReassignments {partition}: {}", ids(to)),
             Self::Drain(_) => "AlterPartitionReassignments for each move below".to_owned(),
             Self::ResetOffsets(group, _) => format!("OffsetCommit of group {group} for each line below"),
+            Self::SkipRecords { group, partition, .. } => {
+                format!("OffsetCommit of group {group} for {partition}")
+            }
+            Self::Resend { .. } => "Produce to the topic below".to_owned(),
             Self::CreateTopic(topic) => format!("CreateTopics {}", topic.name),
             Self::AddPartitions(topic, _) => format!("CreatePartitions {topic}"),
             Self::EditConfig { topic, .. } => format!("IncrementalAlterConfigs {topic}"),
@@ -222,10 +250,14 @@ impl ChangeRequest {
                 return None;
             }
             // Commands ask for the same names in protected contexts.
-            Self::ElectUnclean(partition) => partition.topic.to_string(),
+            Self::ElectUnclean(partition) | Self::Resend { partition, to: None, .. } => {
+                partition.topic.to_string()
+            }
+            Self::Resend { to: Some(topic), .. } => topic.clone(),
             Self::Reassign(partition, _) | Self::AbortTransaction(partition, _) => partition.to_string(),
             Self::Drain(broker) => broker.to_string(),
             Self::ResetOffsets(name, _)
+            | Self::SkipRecords { group: name, .. }
             | Self::AddPartitions(name, _)
             | Self::EditConfig { topic: name, .. }
             | Self::TerminateTransaction(name)
@@ -236,14 +268,7 @@ impl ChangeRequest {
 
     /// Returns the command that makes the change, or its dry run. `dev` is the name of the development cluster.
     pub fn command(&self, is_trial: bool, dev: &str) -> Command {
-        let words = |verb: &str, names: &[String]| {
-            let mut words: Vec<String> = verb.split(' ').map(str::to_owned).collect();
-            words.extend(is_trial.then(|| "--dry-run".to_owned()));
-            // Names that start with a dash must not be parsed as options.
-            words.extend(names.iter().any(|name| name.starts_with('-')).then(|| "--".to_owned()));
-            words.extend(names.iter().cloned());
-            Command { words, input: CommandInput::Nothing }
-        };
+        let words = |verb: &str, names: &[String]| Command::of(verb, names, is_trial);
         let name = |name: &Arc<str>| [name.to_string()];
         match self {
             Self::ElectPreferred(partitions) => {
@@ -263,14 +288,18 @@ impl ChangeRequest {
                 Command { input: CommandInput::Of(plan), ..words("reassign run --no-wait -", &[]) }
             }
             Self::ResetOffsets(group, to) => {
-                let mut command = words("group reset --all-topics", &name(group));
-                command.words.insert(2, format!("--to={to}"));
-                command
+                words("group reset --all-topics", &name(group)).with_options(2, [format!("--to={to}")])
+            }
+            Self::SkipRecords { group, partition: TopicPartition { topic, partition }, last } => {
+                let options = [format!("--topic={topic}:{partition}"), format!("--to=offset:{}", *last + 1)];
+                words("group reset", &name(group)).with_options(2, options)
+            }
+            Self::Resend { partition: TopicPartition { topic, partition }, offset, to } => {
+                let to = to.iter().map(|to| format!("--to={to}"));
+                words(&format!("resend --record {partition}:{offset}"), &name(topic)).with_options(1, to)
             }
             Self::CreateTopic(topic) => {
-                let mut command = words("topic create", std::slice::from_ref(&topic.name));
-                command.words.splice(2..2, topic.options());
-                command
+                words("topic create", std::slice::from_ref(&topic.name)).with_options(2, topic.options())
             }
             Self::AddPartitions(topic, total) => {
                 words("topic add-partitions", &[topic.to_string(), total.to_string()])
@@ -290,11 +319,7 @@ impl ChangeRequest {
                 command.words.extend(fault_argument(*fault, *node).into_iter().chain(name_option(dev)));
                 command
             }
-            Self::Rebalance(group) => {
-                let mut command = words("dev rebalance", &name(group));
-                command.words.splice(2..2, name_option(dev));
-                command
-            }
+            Self::Rebalance(group) => words("dev rebalance", &name(group)).with_options(2, name_option(dev)),
         }
     }
 }
@@ -305,6 +330,22 @@ fn name_option(dev: &str) -> Vec<String> {
 }
 
 impl Command {
+    /// Creates a command from words without special characters, and the names that it acts on.
+    fn of(verb: &str, names: &[String], is_trial: bool) -> Self {
+        let mut words: Vec<String> = verb.split(' ').map(str::to_owned).collect();
+        words.extend(is_trial.then(|| "--dry-run".to_owned()));
+        // Names that start with a dash must not be parsed as options.
+        words.extend(names.iter().any(|name| name.starts_with('-')).then(|| "--".to_owned()));
+        words.extend(names.iter().cloned());
+        Self { words, input: CommandInput::Nothing }
+    }
+
+    /// Inserts options after this number of words.
+    fn with_options(mut self, after: usize, options: impl IntoIterator<Item = String>) -> Self {
+        self.words.splice(after..after, options);
+        self
+    }
+
     /// Returns the command line to copy; `options` select the cluster.
     pub fn line(&self, options: &str) -> String {
         let line = |words: &[String]| {

@@ -22,6 +22,10 @@ impl ChangeRequest {
                 vec!["its consumers will start at auto.offset.reset, not where they stopped".to_owned()]
             }
             Self::ResetOffsets(..) => vec!["its consumers will read records again, or skip some".to_owned()],
+            Self::SkipRecords { .. } => {
+                vec!["its consumers will never process the skipped records".to_owned()]
+            }
+            Self::Resend { .. } => vec!["every group of the target topic will get the record".to_owned()],
             Self::AddPartitions(..) => vec!["partitions cannot be removed again".to_owned()],
             Self::AbortTransaction(..) => {
                 vec![

@@ -68,7 +68,7 @@ pub enum CommandAction {
     History,
     /// Shows the events of the selected row.
     EventsOf,
-    /// Shows the newest records of a topic or partition.
+    /// Shows the newest records of a topic or partition, or those that a group reads next.
     Records,
     /// Runs a command of the records page.
     Browse(RecordAction),
@@ -129,6 +129,8 @@ pub enum RecordAction {
     Newer,
     /// Extends the search from a partition to its topic.
     AllPartitions,
+    /// Shows the records that the group reads next in another partition.
+    NextPartition,
     /// Shows or hides records of open and aborted transactions.
     Uncommitted,
     /// Shows keys and values with a schema as they are stored, or decoded again.
@@ -393,6 +395,14 @@ pub static COMMANDS: &[Command] = &[
     )
     .when(|model| has_two_panes(model) || model.lists_records()),
     of_records(
+        RecordAction::NextPartition,
+        "next-partition",
+        &["N"],
+        "next partition in which the group has unread records",
+    )
+    .hint("next partition")
+    .when(|model| matches!(model.page(), Page::Detail(Entity::Records(source)) if source.group.is_some())),
+    of_records(
         RecordAction::Search,
         "search",
         &["/"],
@@ -403,10 +413,10 @@ pub static COMMANDS: &[Command] = &[
     of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
     of_records(RecordAction::CopyValue, "copy-value", &["c"], "copy the value of the record")
         .hint("copy")
-        .when(shows_records),
+        .when(Model::shows_records),
     of_records(RecordAction::CopyRecord, "copy-record", &["J"], "copy the whole record as JSON")
         .hint("copy all")
-        .when(shows_records),
+        .when(Model::shows_records),
     of_records(RecordAction::Older, "older", &["o"], "page of older records").hint("older"),
     of_records(RecordAction::Newer, "newer", &["n"], "page of newer records").hint("newer"),
     of_records(
@@ -431,10 +441,10 @@ pub static COMMANDS: &[Command] = &[
         "records",
         &["r"],
         RECORDS,
-        "newest records of the selected topic or partition, or `:records TOPIC`",
+        "newest records of a topic or partition, next records of a group, or `:records TOPIC`",
     )
     .hint("records")
-    .when(|model| model.subject_records().is_some()),
+    .when(|model| model.subject_records().is_some() || matches!(model.subject(), Some(Entity::Group(_)))),
     command(
         CommandAction::Explain,
         "explain",
@@ -509,7 +519,6 @@ pub static COMMANDS: &[Command] = &[
         .hint("act")
         .when(|model| {
             model.subject().is_some_and(|entity| !matches!(entity, Entity::Event(_) | Entity::Acl(_)))
-                && !shows_records(model)
         })
     },
     open_form(CommandAction::CreateTopic, "create-topic", &["n"], "create a new topic"),
@@ -606,10 +615,6 @@ fn can_open(model: &Model) -> bool {
         Page::Detail(Entity::Records(_)) => model.records.as_ref().is_some_and(|browser| browser.count() > 0),
         Page::Detail(_) => false,
     }
-}
-
-fn shows_records(model: &Model) -> bool {
-    matches!(model.page(), Page::Detail(Entity::Records(_) | Entity::Record(..)))
 }
 
 fn is_held(model: &Model) -> bool {

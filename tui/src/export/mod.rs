@@ -4,10 +4,12 @@
 
 mod html;
 mod paint;
+mod records;
 pub mod still;
 pub mod svg;
 mod table;
 
+use kr_text::count::counted;
 use ratatui::buffer::Buffer;
 use unicode_width::UnicodeWidthStr;
 
@@ -21,12 +23,14 @@ pub fn page(model: &Model, form: ExportFormat) -> Option<String> {
     if !model.can_export(form) {
         return None;
     }
-    Some(match form {
-        ExportFormat::Svg => svg::picture(&frame(model), is_light(model)),
-        ExportFormat::Html => html::page(&frame(model), is_light(model), &title(model)),
-        ExportFormat::Text => text(&frame(model)),
-        ExportFormat::Csv => table::csv(model),
-        ExportFormat::Json => table::json(model),
+    Some(match (form, model.listed_records()) {
+        (ExportFormat::Svg, _) => svg::picture(&frame(model), is_light(model)),
+        (ExportFormat::Html, _) => html::page(&frame(model), is_light(model), &title(model)),
+        (ExportFormat::Text, _) => text(&frame(model)),
+        (ExportFormat::Csv, Some(browser)) => records::csv(browser),
+        (ExportFormat::Json, Some(browser)) => records::json(browser)?,
+        (ExportFormat::Csv, None) => table::csv(model),
+        (ExportFormat::Json, None) => table::json(model),
     })
 }
 
@@ -67,6 +71,17 @@ pub fn text(frame: &Buffer) -> String {
 /// Returns the name and the content of the exported file, or `None` if the format needs a list and the page has none.
 pub fn file(model: &Model, format: ExportFormat) -> Option<(String, String)> {
     let stamp = model.cluster_state().now.0 / 1_000;
-    let name = format!("kr-{}-{stamp}.{}", model.screen().name().to_lowercase(), format.ending());
+    let subject = if model.shows_records() { "records" } else { model.screen().name() };
+    let name = format!("kr-{}-{stamp}.{}", subject.to_lowercase(), format.ending());
     Some((name, page(model, format)?))
+}
+
+/// Returns the start of the notice about a written file. It says if records may be missing.
+pub fn written(model: &Model, format: ExportFormat) -> String {
+    match model.listed_records().filter(|browser| format.is_list() && browser.may_have_more()) {
+        Some(browser) => {
+            format!("written, with only the {} on this page", counted(browser.count(), "record"))
+        }
+        None => "written".to_owned(),
+    }
 }

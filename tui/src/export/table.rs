@@ -35,7 +35,8 @@ fn raw(field: &Field<'_>) -> String {
     }
 }
 
-fn line(text: &mut String, fields: impl Iterator<Item = String>) {
+/// Appends a line of CSV.
+pub(super) fn line(text: &mut String, fields: impl Iterator<Item = String>) {
     for (index, field) in fields.enumerate() {
         if index > 0 {
             text.push(',');

@@ -49,7 +49,7 @@ impl ExportFormat {
     }
 
     /// Returns true if the format contains the rows of a list.
-    pub(super) fn is_list(self) -> bool {
+    pub(crate) fn is_list(self) -> bool {
         matches!(self, Self::Csv | Self::Json)
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod contexts;
 pub mod export_format;
+pub mod group_position;
 pub mod msg;
 pub mod overview;
 pub mod playback;
@@ -373,7 +374,8 @@ impl Model {
 
     /// Returns true if the page can be written in this format.
     pub fn can_export(&self, format: ExportFormat) -> bool {
-        !format.is_list() || matches!(self.page(), Page::List { .. })
+        let has_records = self.listed_records().is_some_and(|browser| browser.count() > 0);
+        !format.is_list() || has_records || matches!(self.page(), Page::List { .. })
     }
 
     /// Returns the current page.
@@ -425,16 +427,32 @@ impl Model {
     pub fn subject_records(&self) -> Option<RecordSource> {
         match self.subject()? {
             Entity::Records(source) => Some(source.clone()),
-            Entity::Topic(name) => Some(RecordSource { topic: name.clone(), partition: None }),
-            _ => self
-                .subject_partition()
-                .map(|at| RecordSource { topic: at.topic.clone(), partition: Some(at.partition) }),
+            Entity::Topic(name) => Some(RecordSource::new(name.clone(), None)),
+            _ => self.subject_partition().map(|at| RecordSource::new(at.topic.clone(), Some(at.partition))),
         }
     }
 
     /// Returns true if the page is a list of records.
     pub fn lists_records(&self) -> bool {
         matches!(self.page(), Page::Detail(Entity::Records(_)))
+    }
+
+    /// Returns the search if the page is its list of records.
+    pub fn listed_records(&self) -> Option<&RecordBrowser> {
+        self.records.as_ref().filter(|_| self.lists_records())
+    }
+
+    /// Returns the source of the records page, if that is in the path.
+    pub fn record_source(&self) -> Option<&RecordSource> {
+        self.path.iter().find_map(|page| match page {
+            Page::Detail(Entity::Records(source)) => Some(source),
+            _ => None,
+        })
+    }
+
+    /// Returns true if the page is a list of records or one record.
+    pub fn shows_records(&self) -> bool {
+        matches!(self.page(), Page::Detail(Entity::Records(_) | Entity::Record(..)))
     }
 
     /// Returns the broker of the page's object, if it has one.

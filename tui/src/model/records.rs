@@ -6,6 +6,7 @@ use kr_client::StartAt;
 use kr_monitor::snapshot::Time;
 use kr_records::display::FoundRecord;
 use kr_records::search::{SearchProgress, SearchRequest, SearchStart};
+use kr_wire::ids::Offset;
 
 use super::record_detail::RecordDetail;
 
@@ -94,6 +95,23 @@ impl RecordBrowser {
     pub fn row(&self, index: usize) -> Option<&Arc<FoundRecord>> {
         let records = &self.found()?.records;
         records.get(if self.from.is_some() { index } else { records.len().checked_sub(index + 1)? })
+    }
+
+    /// Returns the offset of the first record from a position on, if the list of one partition has it. Compaction and
+    /// transactions leave offsets without a record.
+    pub fn record_at(&self, position: Offset) -> Option<Offset> {
+        let found = self.found()?;
+        let first = found.records.iter().map(|record| record.offset).find(|offset| *offset >= position)?;
+        let is_covered =
+            found.covered.get(&self.request.partition?).is_some_and(|covered| covered.contains(&position));
+        (first == position || (is_covered && self.request.query.is_none())).then_some(first)
+    }
+
+    /// Returns true if the search may have more matches than are listed.
+    pub fn may_have_more(&self) -> bool {
+        self.found().is_none_or(|found| {
+            found.has_older || found.has_newer || !found.pending.is_empty() || !found.problems.is_empty()
+        })
     }
 
     /// Replaces the result, and keeps the selected record in its place on the screen.

@@ -84,9 +84,16 @@ pub struct RecordSource {
     pub topic: Arc<str>,
     /// Partition; absent for all partitions.
     pub partition: Option<PartitionId>,
+    /// Group at whose committed offset the list starts.
+    pub group: Option<Arc<str>>,
 }
 
 impl RecordSource {
+    /// Creates the source for the newest records of a topic or partition.
+    pub fn new(topic: Arc<str>, partition: Option<PartitionId>) -> Self {
+        Self { topic, partition, group: None }
+    }
+
     /// Returns the partition, if there is only one.
     pub fn topic_partition(&self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.topic.clone(), self.partition?))

@@ -13,6 +13,7 @@ use crate::change::{ChangeRequest, RiskLevel};
 use crate::model::Model;
 use crate::tables::transactions::Transaction;
 use crate::tables::{Entity, TransactionKey};
+use crate::update::record_browser;
 
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {
@@ -28,6 +29,7 @@ pub fn offers(model: &Model) -> Vec<ActionEntry> {
         Some(Entity::Transaction(key)) => offers.extend(terminate(model, key)),
         Some(Entity::Group(group)) => of_group(model, group, &mut offers),
         Some(Entity::Broker(id) | Entity::Voter(id)) => of_node(model, *id, &mut offers),
+        Some(Entity::Records(_) | Entity::Record(..)) => of_record(model, &mut offers),
         _ => {}
     }
     for offer in &mut offers {
@@ -133,6 +135,28 @@ fn of_group(model: &Model, group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
     }
     offers.push(draft(format!("reset the offsets of {group}"), FormKind::Reset(group.clone())));
     offers.push(offer(format!("delete group {group}"), ChangeRequest::DeleteGroup(group.clone())));
+}
+
+fn of_record(model: &Model, offers: &mut Vec<ActionEntry>) {
+    let Some(Entity::Record(partition, offset)) = record_browser::selected(model) else { return };
+    if let Some((group, committed)) = model.group_position() {
+        let is_next = model.records.as_ref().and_then(|browser| browser.record_at(committed)) == Some(offset);
+        let skipped = if is_next || offset < committed {
+            format!("offset {offset}")
+        } else {
+            format!("offsets {committed} to {offset}")
+        };
+        let change =
+            ChangeRequest::SkipRecords { group: group.clone(), partition: partition.clone(), last: offset };
+        offers.push(ActionEntry {
+            obstacle: (offset < committed).then(|| "the group has passed it".to_owned()),
+            ..offer(format!("let {group} skip {skipped} of {partition}"), change)
+        });
+    }
+    let resend = ChangeRequest::Resend { partition: partition.clone(), offset, to: None };
+    offers.push(offer(format!("send offset {offset} again; a dead letter goes back to its topic"), resend));
+    offers
+        .push(draft(format!("send offset {offset} to another topic"), FormKind::ResendTo(partition, offset)));
 }
 
 fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {

@@ -279,7 +279,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::Explain => return explain(model),
         CommandAction::History => return history(model),
         CommandAction::EventsOf => events_of(model),
-        CommandAction::Records => return newest_records(model),
+        CommandAction::Records => return open_records(model),
         CommandAction::DescribeTopic => return describe_topic(model),
         CommandAction::Browse(action) => return record_browser::run(model, action),
         CommandAction::Contexts => return context_switch::open(model, None),
@@ -494,11 +494,18 @@ fn history(model: &mut Model) -> Vec<Cmd> {
     vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Epochs(partition)))]
 }
 
-fn newest_records(model: &mut Model) -> Vec<Cmd> {
+fn open_records(model: &mut Model) -> Vec<Cmd> {
     if model.lists_records() {
         return record_browser::reload(model);
     }
-    let Some(source) = model.subject_records() else { return Vec::new() };
+    let source = match (model.subject(), model.subject_records()) {
+        (Some(Entity::Group(group)), _) => match record_browser::unread_by(model, group, None) {
+            Ok(source) => source,
+            Err(reason) => return model.notify(reason),
+        },
+        (_, Some(source)) => source,
+        (_, None) => return Vec::new(),
+    };
     // There is only one search, so a path has at most one records page.
     let is_records = |page: &Page| matches!(page, Page::Detail(Entity::Records(_)));
     let before = model.path.iter().take_while(|page| !is_records(page)).cloned();
@@ -675,6 +682,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
         Page::Detail(entity) => vec![entity.clone()],
     };
     entities.extend(model.subject_partition().cloned().map(Entity::Partition));
+    entities.extend(model.record_source().and_then(|source| source.group.clone()).map(Entity::Group));
     for entity in entities {
         match entity {
             Entity::Partition(partition) => {

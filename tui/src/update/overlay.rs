@@ -351,7 +351,7 @@ fn jump(input: &str) -> Option<Page> {
     let name = name.trim();
     Some(match kind {
         "topic" => Page::List { screen: Screen::Partitions, scope: Some(Scope::Topic(Arc::from(name))) },
-        "records" => Page::Detail(Entity::Records(RecordSource { topic: Arc::from(name), partition: None })),
+        "records" => Page::Detail(Entity::Records(RecordSource::new(Arc::from(name), None))),
         "broker" => Page::Detail(Entity::Broker(NodeId(name.parse().ok()?))),
         "group" => Page::Detail(Entity::Group(Arc::from(name))),
         "partition" => {

@@ -31,26 +31,63 @@ use crate::update::text_input;
 
 /// Starts or cancels the search according to the page, and prepares the visible rows and the selected record.
 pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
-    let source = model.path.iter().find_map(|page| match page {
-        Page::Detail(Entity::Records(source)) => Some(source.clone()),
-        _ => None,
-    });
-    let is_of_source = |browser: &RecordBrowser| source.as_ref() == Some(&source_of(&browser.request));
+    let source = model.record_source().cloned();
+    let is_of_source = |RecordBrowser { request, .. }: &RecordBrowser| {
+        source
+            .as_ref()
+            .is_some_and(|source| (&source.topic, source.partition) == (&request.topic, request.partition))
+    };
     if model.records.as_ref().is_some_and(is_of_source) {
         prepare(model);
         return Vec::new();
     }
-    let Some(RecordSource { topic, partition }) = source else {
+    let Some(RecordSource { topic, partition, .. }) = source else {
         return model.records.take().map_or(Vec::new(), |_| vec![Cmd::Task(TaskCommand::CancelSearch)]);
     };
     // A record that was open at an earlier visit is no longer in memory.
     model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
-    let (start, isolation) = (SearchStart::Newest, IsolationLevel::ReadCommitted);
-    search(model, SearchRequest { topic, partition, query: None, start, isolation, is_raw: false }, None)
+    let from =
+        model.group_position().map(|(_, committed)| (committed.to_string(), StartAt::Offset(committed)));
+    let (start, isolation) = match &from {
+        // As in `kr group peek`: a record of an open or aborted transaction may be the one that blocks the group.
+        Some((_, position)) => (SearchStart::From(*position), IsolationLevel::ReadUncommitted),
+        None => (SearchStart::Newest, IsolationLevel::ReadCommitted),
+    };
+    search(model, SearchRequest { topic, partition, query: None, start, isolation, is_raw: false }, from)
 }
 
-fn source_of(request: &SearchRequest) -> RecordSource {
-    RecordSource { topic: request.topic.clone(), partition: request.partition }
+/// Returns the source for the records that a group reads next: in the partition that follows `after`, or in the one that
+/// is furthest behind. The error is a message for the user.
+pub fn unread_by(
+    model: &Model,
+    group: &Arc<str>,
+    after: Option<&TopicPartition>,
+) -> Result<RecordSource, String> {
+    let partitions = model.unread_partitions(group)?;
+    let index =
+        partitions.iter().position(|partition| Some(*partition) == after).map_or(0, |index| index + 1);
+    match partitions[index % partitions.len()] {
+        next if Some(next) == after => Err(format!("{group} has no unread records in other partitions")),
+        next => Ok(RecordSource {
+            group: Some(group.clone()),
+            ..RecordSource::new(next.topic.clone(), Some(next.partition))
+        }),
+    }
+}
+
+/// Replaces the list by that of the group's next partition with unread records.
+fn next_partition(model: &mut Model) -> Vec<Cmd> {
+    let Some(source @ RecordSource { group: Some(group), .. }) = model.record_source() else {
+        return Vec::new();
+    };
+    match unread_by(model, group, source.topic_partition().as_ref()) {
+        Ok(next) => {
+            model.path.pop();
+            model.path.push(Page::Detail(Entity::Records(next)));
+            Vec::new()
+        }
+        Err(reason) => model.notify(reason),
+    }
 }
 
 fn prepare(model: &mut Model) {
@@ -159,11 +196,17 @@ pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
         RecordAction::Older => turn_page(model, true),
         RecordAction::Newer => turn_page(model, false),
         RecordAction::AllPartitions => {
-            let all = RecordSource { partition: None, ..source_of(&browser.request) };
+            let (all, is_of_group) =
+                (RecordSource::new(browser.request.topic.clone(), None), model.group_position().is_some());
             model.path.pop();
             model.path.push(Page::Detail(Entity::Records(all)));
-            search_again(model, |browser| browser.request.partition = None)
+            search_again(model, |browser| {
+                browser.request.partition = None;
+                // A committed offset means nothing in other partitions.
+                browser.from.take_if(|_| is_of_group);
+            })
         }
+        RecordAction::NextPartition => next_partition(model),
         RecordAction::Uncommitted => search_again(model, |browser| {
             browser.request.isolation = match browser.request.isolation {
                 IsolationLevel::ReadCommitted => IsolationLevel::ReadUncommitted,

@@ -71,10 +71,11 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
         None => format!("where {}", query.input),
     });
     let from = browser.from.as_ref().map(|(text, _)| format!("from {text}"));
+    let group = model.group_position().map(|(group, _)| format!("for group {group}"));
     let uncommitted =
         (request.isolation == IsolationLevel::ReadUncommitted).then(|| "with uncommitted".to_owned());
     let raw = request.is_raw.then(|| "as stored".to_owned());
-    for condition in [from, uncommitted, raw, query].into_iter().flatten() {
+    for condition in [group, from, uncommitted, raw, query].into_iter().flatten() {
         pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }
     let note = match browser.is_following() {
@@ -199,10 +200,22 @@ fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &
         Heading::left("VALUE").growing(),
     ];
     let visible = (browser.top..browser.top + panes.rows()).filter_map(|index| browser.row(index));
-    let mut rows: Vec<_> = visible.map(|record| cells(model, record)).collect();
+    let mut rows: Vec<_> = visible.clone().map(|record| cells(model, record)).collect();
     if is_single {
         headings.remove(1);
         rows.iter_mut().for_each(|row| drop(row.remove(1)));
+    }
+    if let Some((_, committed)) = model.group_position() {
+        headings.insert(0, Heading::left("GROUP"));
+        let next = browser.record_at(committed);
+        for (row, record) in rows.iter_mut().zip(visible) {
+            let state = match record.offset {
+                offset if offset < committed => theme.dim("done"),
+                offset if Some(offset) == next => theme.span("next", Tone::Warn),
+                _ => theme.dim("-"),
+            };
+            row.insert(0, state);
+        }
     }
     let table = DataTable::new(theme, headings, rows).scrolled(browser.top, browser.count());
     table.selected(Some(browser.position)).focused(!model.in_detail).draw(frame, area);

@@ -1,7 +1,10 @@
 //! Tests of the pages of groups, from the observations of the poller to the screen.
 
+use std::sync::Arc;
+
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
 use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
+use kr_client::{BatchFacts, ConsumedRecord, StartAt};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::groups::report;
 use kr_monitor::recording::playback::PlaybackPosition;
@@ -9,7 +12,9 @@ use kr_monitor::snapshot::{
     BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
     UnknownReason,
 };
-use kr_tui::model::msg::Msg;
+use kr_records::search::{SearchProgress, SearchStart};
+use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
+use kr_tui::model::records::{SearchState, SearchUpdate};
 use kr_tui::theme::Palette;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -288,4 +293,96 @@ fn last_of_many_partitions_and_the_members_can_be_reached() {
             watch.robot.expect("orders-2999").expect("OWNED FOR");
         }
     }
+}
+
+/// Answers the last search with records at these offsets, and returns its partition and start.
+fn answer_search(robot: &mut Robot, offsets: &[i64]) -> (i32, SearchStart) {
+    let search = robot.wanted.iter().rev().find_map(|cmd| match cmd {
+        Cmd::Task(TaskCommand::Search(serial, request)) => Some((*serial, request.clone())),
+        _ => None,
+    });
+    let (serial, request) = search.unwrap_or_else(|| panic!("no search:\n{}", robot.text()));
+    let partition = request.partition.unwrap();
+    let record = |offset: &i64| ConsumedRecord {
+        topic: request.topic.clone(),
+        partition,
+        offset: Offset(*offset),
+        timestamp_ms: Some(NOW.0),
+        batch: BatchFacts::default(),
+        key: None,
+        value: Some(format!("order-{offset}").into()),
+        headers: Vec::new(),
+    };
+    let found = SearchProgress {
+        records: offsets.iter().map(|offset| Arc::new(record(offset).into())).collect(),
+        covered: [(partition, Offset(1_000)..Offset(2_000))].into(),
+        ..SearchProgress::default()
+    };
+    robot.send(Msg::Records(SearchUpdate {
+        serial,
+        state: SearchState::Complete,
+        found: Some(Arc::new(found)),
+    }));
+    (partition.0, request.start)
+}
+
+/// Returns the words of the last command that the screen has started.
+fn last_command(robot: &Robot) -> String {
+    let command = robot.wanted.iter().rev().find_map(|cmd| match cmd {
+        Cmd::Task(TaskCommand::Act(running)) => Some(running.command.words.join(" ")),
+        _ => None,
+    });
+    command.unwrap_or_else(|| panic!("no command:\n{}", robot.text()))
+}
+
+/// Opens the records of a group that is stuck in partition 1, is a little behind in 0, and has read all of 2.
+fn open_blocking_record() -> Watch {
+    let mut watch = Watch::new(100, 30);
+    for second in (0..=30).step_by(5) {
+        watch.poll(second, "Empty", Vec::new(), &[(second - 2).max(0), 0, second]);
+    }
+    watch.robot.press("6 enter r");
+    // The committed offset has a transaction marker.
+    let start = SearchStart::From(StartAt::Offset(Offset(1_000)));
+    assert_eq!(answer_search(&mut watch.robot, &[1_001, 1_002, 1_010]), (1, start));
+    watch
+}
+
+#[test]
+fn records_of_a_group_start_at_its_offset_in_the_partition_that_is_furthest_behind() {
+    let mut watch = open_blocking_record();
+    watch.expect_line("order-1001", "next");
+    assert_eq!(watch.robot.model.focus.groups, ["billing".into()]);
+    watch.poll(35, "Empty", Vec::new(), &[33, 1, 35]);
+    watch.expect_line("order-1002", "done");
+    watch.expect_line("order-1010", "next");
+    watch.robot.press("! enter").expect("the group has passed it");
+    watch.robot.press("down");
+    for (partition, offset) in [(0, 1_330), (1, 1_010)] {
+        let start = SearchStart::From(StartAt::Offset(Offset(offset)));
+        assert_eq!(answer_search(watch.robot.press("N"), &[]), (partition, start));
+    }
+}
+
+#[test]
+fn selected_record_can_be_skipped_in_its_partition_or_sent_again() {
+    let mut watch = open_blocking_record();
+    let robot = &mut watch.robot;
+    robot.press("!").expect("let billing skip offset 1001 of orders-1");
+    robot
+        .press("esc down enter !")
+        .expect("let billing skip offsets 1000 to 1002 of orders-1")
+        .press("enter");
+    assert_eq!(last_command(robot), "group reset --topic=orders:1 --to=offset:1003 --dry-run billing");
+    robot.press("esc ! down enter");
+    assert_eq!(last_command(robot), "resend --record 1:1002 --dry-run orders");
+    robot.press("esc ! down down enter").write("parked").press("enter");
+    assert_eq!(last_command(robot), "resend --to=parked --record 1:1002 --dry-run orders");
+}
+
+#[test]
+fn group_without_unread_records_opens_no_list() {
+    let mut watch = Watch::new(100, 30);
+    watch.poll(0, "Empty", Vec::new(), &[0]);
+    watch.robot.press("6 r").expect("billing has no unread records");
 }

@@ -11,6 +11,8 @@ use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
 use kr_tui::app::record_search;
+use kr_tui::export;
+use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::model::records::{SearchState, SearchUpdate};
 use kr_tui::theme::Palette;
@@ -145,6 +147,25 @@ async fn opened_record_shows_key_headers_and_formatted_json_and_can_be_copied() 
     robot.press("J");
     assert!(matches!(robot.wanted.last(), Some(Cmd::Copy(line)) if line.contains(r#""key":"cart-8""#)));
     robot.press("esc").expect("2 of 10");
+}
+
+#[tokio::test]
+async fn matches_of_a_search_can_be_saved() {
+    let mut browser = Browser::open(600);
+    let model = &browser.complete().await.model;
+    assert_eq!(export::written(model, ExportFormat::Json), "written, with only the 500 records on this page");
+    let robot = browser.search("value.n < 2").complete().await.press("x j");
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Export(ExportFormat::Json)));
+    assert_eq!(export::written(&robot.model, ExportFormat::Json), "written");
+    let (name, json) = export::file(&robot.model, ExportFormat::Json).unwrap();
+    let lines: Vec<&str> = json.lines().collect();
+    assert!(name.starts_with("kr-records-") && matches!(lines[..], ["[", _, _, "]"]), "{name}: {json}");
+    assert!(lines[1].contains(r#""key":"cart-0""#) && lines[1].ends_with("},"), "{json}");
+    let csv = export::page(&robot.model, ExportFormat::Csv).unwrap();
+    assert!(
+        csv.ends_with("Z,cart-1,text,\"{\"\"n\"\":1,\"\"tags\"\":[\"\"a\"\"]}\",text,trace=t1x\r\n"),
+        "{csv}"
+    );
 }
 
 #[tokio::test]
