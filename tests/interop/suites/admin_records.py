@@ -19,6 +19,16 @@ class RecordTests:
         path.write_text("".join(f"{line}\n" for line in lines))
         return path
 
+    def test_copy_translates_offsets_and_resend_repeats_a_record(self):
+        self.create("original", 1, 3)
+        self.fill("original", range(10))
+        self.kr("group", "create", "copied", "-t", "original", "--to", "6", "--yes")
+        copied = self.item("copy", "original", "--as", "duplicate", "--offset", "4", "-g", "copied", "--verify")
+        self.assertEqual((6, [2]), (copied["verified"], [offset["target"] for offset in copied["offsets"]]))
+        self.settle("duplicate")
+        self.kr("resend", "duplicate", "--record", "0:1", "--yes")
+        self.assertEqual(b"4 5 6 7 8 9 5".split(), self.kr("consume", "duplicate").stdout.split())
+
     def test_records_to_and_from_console_clients(self):
         self.create("console", 3, 3)
         written = []

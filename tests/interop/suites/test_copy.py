@@ -46,7 +46,7 @@ class Move(unittest.TestCase):
 
     def test_java_group_continues_without_a_gap_or_a_repeat(self):
         for name, cluster in (("old", self.old), ("new", self.new)):
-            self.kr("context", "import", cluster.home / "admin.properties", "--name", name)
+            self.kr("context", "import", "java", cluster.home / "admin.properties", "--name", name)
         configs = ("-C", "retention.ms=-1", "-C", "message.downconversion.enable=false")
         self.old.admin("topic", "create", TOPIC, "-p", str(PARTITIONS), *configs)
         self.produce(300)

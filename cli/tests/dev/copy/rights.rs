@@ -23,7 +23,7 @@ fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
         });
         let variables = clusters.done(&format!("dev env --name {name} --user mover"));
         let file = variables.lines().find_map(|line| line.strip_prefix("export KR_JAVA_CONFIG=")).unwrap();
-        clusters.done(&format!("context import {file} --name {name}-mover"));
+        clusters.done(&format!("context import java {file} --name {name}-mover"));
     }
     let copy =
         "copy orders unreadable uncreatable configless --from old-mover --to new-mover -g billing -g audit";

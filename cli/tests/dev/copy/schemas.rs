@@ -22,13 +22,13 @@ fn ids_are_rewritten_also_through_an_archive_and_plain_numbers_are_not() {
     clusters.done("schema register other other.avsc -c new");
     // The versions are not compatible, so the target needs the level too.
     clusters.done("schema register orders-value v1.avsc -c old");
-    clusters.done("schema compatibility set NONE --subject orders-value -c old --yes");
+    clusters.done("schema compatibility set orders-value NONE -c old --yes");
     clusters.done("schema register orders-value v2.avsc -c old");
     clusters.done("schema register pay pay.proto -c old");
     clusters.done("topic create orders -c old -p 1");
     for (options, value) in [
         ("--value-schema orders-value@1", r#"{"id":1}"#),
-        ("--value-schema orders-value@2 --schema-id header", r#"{"id":2,"note":"n"}"#),
+        ("--value-schema orders-value@2 --schema-id-in header", r#"{"id":2,"note":"n"}"#),
         ("--value-schema pay", r#"{"sum":{"cents":3}}"#),
     ] {
         clusters.write("in.json", value);

@@ -152,8 +152,14 @@ impl ClusterCopy {
         warn_each(observer, warnings);
         changes.retain(|change| !change.rows.is_empty());
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
+        self.send_commits(&changes, observer).await;
+        Ok(())
+    }
+
+    /// Commits the offsets, and keeps those in the report that were set.
+    async fn send_commits(&mut self, changes: &[GroupChange], observer: &mut dyn Observer) {
         let mut events = Vec::new();
-        let sent = commit::send(&self.client, &changes, &mut events).await;
+        let sent = commit::send(&self.client, changes, &mut events).await;
         let parts = events
             .into_iter()
             .filter_map(|event| if let Event::PartCompleted(undo) = event { Some(undo) } else { None });
@@ -170,7 +176,6 @@ impl ClusterCopy {
                 offset.target.is_some()
             });
         }
-        Ok(())
     }
 }
 

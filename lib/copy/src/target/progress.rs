@@ -108,7 +108,7 @@ impl TopicProgress {
                 });
             }
             Entry::Commit { group, partition, target } => {
-                drop(self.commits.insert((group, partition, target)))
+                self.commits.insert((group, partition, target));
             }
         }
         Ok(())
