@@ -1,6 +1,7 @@
 """Command lines of the suite for partial rights. The suite fills in the words in braces."""
 
-# Commands that send nothing to brokers, and those that need ZooKeeper or a migration in progress.
+# Commands that send nothing to brokers, and those that need ZooKeeper or a migration in progress. The rights of
+# `kr copy` and `kr resend` are tested in cli/tests/dev.
 NOT_COVERED = (
     "kr-completion",
     "kr-context-add",
@@ -14,6 +15,7 @@ NOT_COVERED = (
     "kr-context-show",
     "kr-context-trust",
     "kr-context-use",
+    "kr-copy",
     "kr-dev",
     "kr-feature-deps",
     "kr-feature-mapping",
@@ -35,6 +37,7 @@ NOT_COVERED = (
     "kr-migrate-rollback",
     "kr-migrate-verify",
     "kr-migrate-watch",
+    "kr-resend",
     "kr-schema",
     "kr-undo-list",
 )
