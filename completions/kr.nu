@@ -95,7 +95,7 @@ module completions {
     --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
     --port: string            # Port of the first broker; the others follow; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -214,7 +214,7 @@ module completions {
     --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
     --user: string            # Give the command the credentials of this user [default: admin]
     --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
     --seed: string            # Repeat the schedule of this seed [default: random]
@@ -308,7 +308,7 @@ module completions {
     --wrong-certificate: string@"nu-complete kr dev fixture start wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
@@ -3866,6 +3866,62 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     topic: string             # Topic with the dead letters
+  ]
+
+  def "nu-complete kr copy output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Copy topics with the offsets of their groups to a cluster or an archive, and back
+  export extern "kr copy" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names
+    --prefix                  # Treat names as name prefixes
+    --from: string            # Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
+    --to: string              # Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
+    --from-archive: path      # Read this archive, by default with all its topics; - is standard input
+    --to-archive: path        # Write or continue this archive; - is standard output
+    --as: string              # Name of the target topic; {topic} stands for the name of the source
+    --replication-factor(-r): string # Replicas per partition of new topics [default: as in the source, at most one per broker]
+    --config-entry(-C): string # Give new topics this config instead of the source's; may be repeated
+    --append                  # Also copy to topics that have other records
+    --partition(-p): string   # Only copy these partitions, such as 0,2,4-7; may be repeated
+    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
+    --tail: string            # Only copy the last N records of all partitions together, by timestamp
+    --where: string           # Only copy records that match, such as `key == "a" && value.amount > 10`
+    --group(-g): string       # Only copy the offsets of this group; may be repeated [default: all groups, but none within one cluster]
+    --all-groups              # Copy the offsets of all groups, also within one cluster
+    --no-groups               # Copy no offsets of groups
+    --no-schemas              # Copy no schemas, and leave the schema ids in the records as they are
+    --verify                  # Compare all records of both sides afterwards; with --dry-run, only compare
+    --rate: string            # Maximum rate of reading per second: 100 for records, 1MiB for bytes
+    --progress-dir: path      # Directory of the files with which a copy to a cluster continues [default: ~/.local/state/kr/copies]
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr copy output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...names: string          # Topic names; `-` reads them from standard input
   ]
 
   # List, check, register and delete the schemas of a schema registry
