@@ -240,7 +240,9 @@ async fn check_and_confirm(
     let is_of_registry = review.operations.iter().any(|operation| operation.is_of_registry());
     let registry = is_of_registry.then(|| context.required_registry()).transpose()?;
     // A registry is changed without its brokers, unless the context wants to know the cluster.
-    let client = match is_of_registry && context.config.safety.expect_cluster_id.is_none() {
+    let is_only_of_registry =
+        is_of_registry && review.operations.iter().all(|operation| operation.is_of_registry());
+    let client = match is_only_of_registry && context.config.safety.expect_cluster_id.is_none() {
         true => None,
         false => Some(context.client().await?),
     };

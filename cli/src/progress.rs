@@ -65,7 +65,7 @@ impl Progress {
         match &mut self.form {
             ProgressOutput::Silent => {}
             ProgressOutput::Bar(bar) => bar.set_message(why.clone()),
-            ProgressOutput::Lines { is_due, .. } => *is_due |= self.why.is_empty(),
+            ProgressOutput::Lines { is_due, .. } => *is_due |= self.why.is_empty() && !why.is_empty(),
         }
         self.why = why;
     }

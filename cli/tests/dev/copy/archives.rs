@@ -46,7 +46,7 @@ fn other_files_are_not_overwritten() {
 fn dev_cluster_loads_an_archive_once() {
     let clusters = Clusters::with_orders("");
     clusters.done("copy orders -c old --to-archive a.kra");
-    let up = "dev up -d -n 1 --port 0 --name third --secure --file a.kra";
+    let up = "dev up -d -n 1 --port 0 --name third --secure plain --file a.kra";
     clusters.done(up);
     assert_eq!(clusters.values("orders -c third -g billing --commit -n 2"), "5 6");
     clusters.produce("orders -c third -p 0", 10..11);

@@ -123,7 +123,7 @@ fn selections_of_consume_apply() {
 fn deleted_and_changed_records_are_reported() {
     let clusters = Clusters::with_orders("");
     let copy = "copy orders --from old --to new --no-groups";
-    clusters.says(&format!("{copy} --until 4 -C retention.ms=3600000"), 0, &["deletes records after 1h"]);
+    clusters.says(&format!("{copy} --until 4 -C retention.ms=3600000"), 0, &["deletes records after 3600s"]);
     clusters.says(
         &format!("{copy} --verify --dry-run"),
         3,

@@ -4,7 +4,7 @@ use super::Clusters;
 
 #[test]
 fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
-    let clusters = Clusters::with_orders("--secure");
+    let clusters = Clusters::with_orders("--secure plain");
     for topic in ["unreadable", "uncreatable", "configless"] {
         clusters.done(&format!("topic create {topic} -c old -p 1"));
         clusters.produce(&format!("{topic} -c old"), 0..3);
