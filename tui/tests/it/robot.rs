@@ -51,6 +51,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("history", "1 h", "Leader epochs"),
     ("events-of", "3 down E", "Events of broker 2"),
     ("records", "5 enter r", "records"),
+    ("next-partition", "6 r N", "billing"),
     ("older", "5 enter r o", "no records have been read yet"),
     ("newer", "4 r n", "no records have been read yet"),
     ("search", "4 r /", "Search records"),
