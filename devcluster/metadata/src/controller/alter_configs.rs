@@ -331,10 +331,13 @@ fn key_of(kind: ResourceType, name: &str) -> Option<&'static configs::Key> {
 /// Adds elements that the list does not contain, or removes elements from it.
 fn edit_list(old: &str, elements: &str, append: bool) -> String {
     let mut result: Vec<&str> = list(old).collect();
+    if !append {
+        // Kafka does not trim these elements, so one with blanks removes nothing.
+        result.retain(|present| elements.split(',').all(|element| element != *present));
+        return result.join(",");
+    }
     for element in list(elements) {
-        if !append {
-            result.retain(|present| *present != element);
-        } else if !result.contains(&element) {
+        if !result.contains(&element) {
             result.push(element);
         }
     }
@@ -350,5 +353,6 @@ mod tests {
         assert_eq!(edit_list("compact", "compact, delete", true), "compact,delete");
         assert_eq!(edit_list("", "a", true), "a");
         assert_eq!(edit_list("a,b,c", "b,d", false), "a,c");
+        assert_eq!(edit_list("a,b", "a, b", false), "b");
     }
 }

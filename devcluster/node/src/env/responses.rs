@@ -66,6 +66,11 @@ impl Env {
             self.throttle_response(conn, &quota, &mut response);
             self.conns.observer.responded(conn, position, api_version, &response);
         }
+        let is_not_controller = response.leading_error() == Some(ErrorCode::NOT_CONTROLLER);
+        if let (ResponseKind::ElectLeaders(response), 0) = (&mut response, api_version) {
+            // A refusal does not know the version. This one has the error only in its partitions.
+            response.error_code = ErrorCode::NONE.0;
+        }
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
             Ok(frame) => frame,
             Err(error) => {
@@ -87,7 +92,7 @@ impl Env {
                 self.send_or_delay(conn, position, frame, fault);
             }
             Origin::Envelope { outer, is_retried } => {
-                if is_retried && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER) {
+                if is_retried && is_not_controller {
                     return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
                 }
                 self.respond(outer, wrapped(&frame));

@@ -131,3 +131,17 @@ fn queries_about_unused_features_return_empty_results() {
     let codes: Vec<_> = answer.topics[0].partitions.iter().map(|p| ErrorCode(p.error_code)).collect();
     assert_eq!(codes, [ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION]);
 }
+
+#[test]
+fn standby_controller_refuses_an_election_in_every_version() {
+    let mut solo = Solo::start(&[]);
+    solo.restart_without_quorum();
+    let topic = m::elect_leaders_request::TopicPartitions::default().with_partitions(vec![0]);
+    let request = m::ElectLeadersRequest::default().with_topic_partitions(Some(vec![topic])).into();
+    for (version, at_top) in [(0, ErrorCode::NONE), (2, ErrorCode::NOT_CONTROLLER)] {
+        let response = solo.call(Listener::Controller, version, &request);
+        let ResponseKind::ElectLeaders(response) = response else { panic!("{response:?}") };
+        let of_partition = response.replica_election_results[0].partition_result[0].error_code;
+        assert_eq!((response.error_code, of_partition), (at_top.0, ErrorCode::NOT_CONTROLLER.0));
+    }
+}
