@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::{ConsumedRecord, StopBefore};
+use kr_client::ConsumedRecord;
 use kr_ops::change::Resend;
 use kr_ops::resend::plan::{self, ResendPlan};
 use kr_ops::resend::send::Resender;
@@ -21,7 +21,7 @@ use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::commands::prelude::*;
-use crate::record_options::window::{self, Until, Window};
+use crate::record_options::{filter, window};
 use crate::signals;
 
 const EXAMPLES: &str = "\
@@ -40,14 +40,14 @@ pub struct ResendArgs {
     topic: String,
     /// Only send this record; if it is no dead letter, send it to its own topic
     #[arg(long, value_name = "PARTITION:OFFSET", value_parser = parse_record)]
-    #[arg(conflicts_with_all = ["partitions", "from", "until", "condition", "limit"])]
+    #[arg(conflicts_with_all = ["partitions", "offset", "until", "condition", "limit"])]
     record: Option<(PartitionId, Offset)>,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Vec<PartitionSet>,
     /// Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
-    from: Option<String>,
+    offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     until: Option<String>,
@@ -95,16 +95,8 @@ impl ResendArgs {
             )
             .hint("select one record with --record"));
         }
-        let window = self.from.as_deref().map(|text| window::parse(text, now)).transpose()?;
-        let until = self.until.as_deref().map(|text| window::parse_until(text, now)).transpose()?;
-        let (start, until) =
-            (window.map(|window| window.start), until.or(window.and_then(|window| window.until)));
-        start.map(|start| Window { start, until }.checked()).transpose()?;
-        let stop = match until {
-            Some(Until::Offset(offset)) => Some(StopBefore::Offset(Offset(offset))),
-            Some(Until::Timestamp(ms)) => Some(StopBefore::Timestamp(ms)),
-            Some(Until::End) | None => None,
-        };
+        let window = window::of_options(self.offset.as_deref(), self.until.as_deref(), now)?.checked()?;
+        let (start, stop) = (self.offset.is_some().then_some(window.start), window.stop());
         Ok(ResendRequest {
             topic: self.topic.as_str().into(),
             scope: match self.record {
@@ -205,10 +197,7 @@ async fn prepare(
 ) -> Result<(ResendPlan, Resend, change::Reviewed), CliError> {
     let now = Timestamp::now();
     let request = args.request(now)?;
-    let parse = |text: &str| {
-        Filter::parse(text, now).map_err(|error| CliError::usage(format!("--where {text}: {error}")))
-    };
-    let filter = args.condition.as_deref().map(parse).transpose()?;
+    let filter = filter::parse(args.condition.as_deref(), now)?;
     let has_fields = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
     let registry = if has_fields { context.registry()? } else { None };
     let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });

@@ -105,7 +105,7 @@ fn selections_leave_the_other_records_for_later_runs() {
     expect(&user, "dead --record 0:16", 6, "ALREADY_SENT");
     assert!(user.fails(&words("resend dead --record 0:17")).1.contains("no committed record at offset 17"));
     expect(&user, "dead --where value>5", 0, "payments=3");
-    expect(&user, "dead --from 4 -n 2", 0, "payments=2");
+    expect(&user, "dead --offset 4 -n 2", 0, "payments=2");
     expect(&user, "dead --until 2 --skip", 0, "-=1");
     expect(&user, "dead", 0, "payments=3");
     assert_eq!((user.consume("payments"), lag(&user)), ((1..10).collect(), json!(0)));
