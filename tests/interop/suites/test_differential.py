@@ -9,7 +9,7 @@ import os
 import pathlib
 import unittest
 
-from compared_broker import schemas
+from compared_broker import error_codes, schemas
 from differential.known import KNOWN, explanation
 from differential.plan import Plan
 from differential.scenario import Results
@@ -31,6 +31,8 @@ def report(differences):
     for first, *others in kinds.values():
         scenario, *exchanges = first.history
         lines.append(f"{1 + len(others)} times {first}, in {scenario}")
+        for request, theirs, _ in exchanges[:-3]:
+            lines.append(f"  {request.api} v{request.version} ({request.mutation}): {error_codes(theirs) or theirs}"[:200])
         for request, theirs, ours in exchanges[-3:]:
             lines += [f"  {request}"[:1000], f"    Kafka:  {theirs}"[:1000], f"    kr dev: {ours}"[:1000]]
     return "\n".join(lines)

@@ -77,7 +77,7 @@ def topics(s):
 def _note(config):
     """Names a change that is known to have different results."""
     name, value, operation = config["Name"], config["Value"], config["ConfigOperation"]
-    if (operation == APPEND and "" in map(str.strip, value.split(","))) or (operation == SUBTRACT and name in _UNSET_LISTS):
+    if (operation == APPEND and "" in map(str.strip, value.split(","))) or (operation >= APPEND and name in _UNSET_LISTS):
         return "odd list"
     if name == "log.retention.ms" and value in ("0", "-2"):
         return "retention"

@@ -72,6 +72,10 @@ KNOWN = {
     "A member of a streams group reports other tasks than it has, because it missed a response.": [
         _seen("StreamsGroupHeartbeat", _STREAMS_TASKS, "None"),
     ],
+    "A heartbeat creates a streams group.": [_seen("StreamsGroupHeartbeat", "EndpointInformationEpoch", "0", "1")],
+    "A task of a streams group can go to several processes with the same load.": [
+        _seen("StreamsGroupHeartbeat", r"(ActiveTasks|PartitionsByUserEndpoint\.ActivePartitions)\.Partitions", r"\d", r"\d"),
+    ],
     "A member of a consumer group subscribes with a regular expression.": [
         _seen("ConsumerGroupHeartbeat", "MemberEpoch|Assignment.*", mutation="SubscribedTopicRegex=.*"),
     ],
@@ -117,7 +121,7 @@ KNOWN = {
     ],
     "A controller gets a Fetch below version 13.": [_seen("Fetch", "ErrorCode", "42", "0", listener="controller")],
     "An ACL filter has an unknown type or operation.": [_seen("DeleteAcls", _CODE, "42", "0", mutation=_A_NUMBER)],
-    "A change of configs appends an empty element to a list, or subtracts from a list without a value.": [
+    "A change of configs appends an empty element to a list, or edits a list without a value.": [
         _seen("IncrementalAlterConfigs", _CODE, "40|42", "0", "odd list|.*ConfigOperation=[23]|.*Value=empty")
     ],
     "A change of configs that is sent to a controller has a null value or an unknown resource type.": [

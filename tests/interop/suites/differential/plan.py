@@ -25,7 +25,7 @@ class Plan:
 
     def __init__(self, schemas, results, seed, count, only=None):
         self._schemas, self._results, self._seed, self._count, self._only = schemas, results, seed, count, only
-        self._numbers = itertools.count(1)
+        self._parts, self._numbers = itertools.count(1), itertools.count(1)
         # The versions that `kr dev` serves, by listener and API.
         self.served = {}
 
@@ -50,6 +50,8 @@ class Plan:
         for listener in ("broker", "controller"):
             for api in clusters.sides[1].connection(Target(listener)).ask("ApiVersions", 0, {})["ApiKeys"]:
                 self.served[listener, self._schemas.name(api["ApiKey"])] = range(api["MinVersion"], api["MaxVersion"] + 1)
+        # The number of a scenario is part of its seed. It must not depend on how many an earlier part has needed.
+        self._numbers = itertools.count(10_000 * next(self._parts))
         end = self._results.sent.total() + share * self._count
         for scenario in itertools.cycle(each for each in scenarios if not self._only or each.__name__ in self._only):
             if self._results.sent.total() >= end:
@@ -65,7 +67,9 @@ class Plan:
         for _ in range(0 if self._only else 20):
             senders = {function for listener, api, _ in self.unsent() for function in self._results.senders[listener, api]}
             for scenario in sorted(senders, key=lambda function: function.__name__):
-                self._run_one(clusters, scenario)
+                self._run_one(clusters, scenario, prefers_unsent=True)
 
-    def _run_one(self, clusters, scenario):
-        Scenario(next(self._numbers), self._seed, clusters.sides, self._schemas, self.served, self._results).run(scenario)
+    def _run_one(self, clusters, function, prefers_unsent=False):
+        scenario = Scenario(next(self._numbers), self._seed, clusters.sides, self._schemas, self.served, self._results)
+        scenario.prefers_unsent = prefers_unsent
+        scenario.run(function)

@@ -92,6 +92,8 @@ class Scenario:
         self.nodes = sides[0].nodes
         self._names, self._history, self._waiting = [self.unknown], [], []
         self._topics, self._count, self._ends = {}, 0, False
+        # True to use the versions that were sent least. Otherwise the requests do not depend on earlier scenarios.
+        self.prefers_unsent = False
 
     def run(self, function):
         """Runs a scenario, and removes the topics that it leaves behind."""
@@ -191,8 +193,8 @@ class Scenario:
     def send(self, api, fields, **options):
         """Sends a request to both clusters and returns the response of Apache Kafka.
 
-        Unless `versions` and `to` restrict them, the listener and the version are mostly those that were used least. A `note`
-        appears in differences in place of a mutation.
+        Unless `versions` and `to` restrict them, the listener and the version are random. A `note` appears in differences in
+        place of a mutation.
         """
         return self._exchange(self._request(api, fields, **options))
 
@@ -205,7 +207,7 @@ class Scenario:
             raise Ended
         self.rng.shuffle(choices)
         target, version = choices[0]
-        if self.rng.random() < 0.7:
+        if self.prefers_unsent:
             target, version = min(choices, key=lambda choice: self._results.sent[choice[0].listener, api, choice[1]])
         return Request(api, version, target, fields, note)
 

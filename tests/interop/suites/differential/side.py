@@ -185,6 +185,9 @@ class Side:
         of_quorum = api in _QUORUM_APIS or (api == "Fetch" and target.listener == "controller")
 
         def convert(name, value):
+            if name == "CurrentVoters" and isinstance(value, dict) and value["ReplicaId"] not in self.nodes:
+                # The progress of a stopped voter depends on which node was the leader when it stopped.
+                return {"ReplicaId": value["ReplicaId"]}
             if isinstance(value, dict):
                 return {field: convert(field, inner) for field, inner in value.items() if not field.endswith("ErrorMessage")}
             if isinstance(value, list):
