@@ -37,6 +37,9 @@ pub struct SourceTopic {
     pub effective_configs: BTreeMap<String, String>,
     /// Offsets to copy in each selected partition.
     pub offsets: BTreeMap<i32, Range<i64>>,
+    /// Leader epoch of each selected partition after its end was read, if the broker names one.
+    #[serde(default)]
+    pub leader_epochs: BTreeMap<i32, i32>,
     /// Oldest timestamp of the records at which the partitions start, in milliseconds since 1970.
     pub oldest_timestamp: Option<i64>,
 }
@@ -95,6 +98,11 @@ impl Contents {
             );
         }
         ranges
+    }
+
+    /// Returns the leader epoch of a selected partition.
+    pub(crate) fn leader_epoch(&self, partition: &TopicPartition) -> Option<i32> {
+        self.topics.get(&*partition.topic)?.leader_epochs.get(&partition.partition.0).copied()
     }
 
     /// Returns the offsets of a selected partition.

@@ -97,3 +97,25 @@ fn is_small(batch: &Batch<'_>) -> bool {
     let is_compressed = batch.header.attributes.codec() != Ok(Codec::None);
     batch.header.size < if is_compressed { SMALL_COMPRESSED_BYTES } else { SMALL_BYTES }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::Run;
+    use crate::batch::tests::batch_of;
+    use crate::contents::partition_of;
+
+    #[tokio::test]
+    async fn whole_batch_is_not_decompressed() {
+        let (partition, mut batch) = (partition_of("t", 0), batch_of(&[Run(0, 5)]));
+        // These records cannot be decompressed. Setting the producer also renews the checksum.
+        let mut bytes = batch.bytes.to_vec();
+        bytes[61..].fill(0);
+        kr_wire::batch::set_producer(&mut bytes, kr_wire::ids::ProducerId(1), 0, 0).unwrap();
+        batch.bytes = bytes.into();
+        let (size, batches) = (batch.bytes.len(), [batch.readable(&partition)]);
+        let whole = Converter::default().convert(&partition, &(0..5), &batches).await.unwrap();
+        assert_eq!((whole[0].bytes.len(), &whole[0].runs[..]), (size, &[Run(0, 5)][..]));
+        assert!(Converter::default().convert(&partition, &(1..5), &batches).await.is_err());
+    }
+}

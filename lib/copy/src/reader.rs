@@ -210,9 +210,9 @@ pub(crate) fn gap(partition: &TopicPartition, offsets: std::ops::Range<i64>) -> 
         .hint("the later records are copied; raise the retention of the source while a copy runs")
 }
 
-/// Returns the failure for a source that ends before records that were copied from it.
+/// Returns the failure for a source that has lost records that were copied from it.
 pub(crate) fn truncated(partition: &TopicPartition, end: i64) -> Failure {
-    let message = format!("{partition} has lost records that were copied: it now ends at offset {end}");
+    let message = format!("{partition} has lost records that were copied, from offset {end} on");
     Failure::new("SOURCE_TRUNCATED", partition.to_string(), message).hint("copy the topic to a new target")
 }
 

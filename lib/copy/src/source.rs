@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{
-    AclOperation, ConfigDetail, ConfigSource, ConfigTarget, GroupType, Listing, TopicPartition,
+    AclOperation, ConfigDetail, ConfigSource, ConfigTarget, GroupType, Listing, OffsetSpec, TopicPartition,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef, StartAt, StopBefore};
@@ -22,12 +22,12 @@ use kr_records::rate::Rate;
 use kr_records::schemas::{DecoderOptions, RecordDecoder};
 use kr_registry::Registry;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{Offset, PartitionId};
+use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
 use crate::archive::Archive;
 use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
 use crate::convert::Converter;
-use crate::reader::{Input, ReadStep, Reader, gap};
+use crate::reader::{Input, ReadStep, Reader, gap, truncated};
 use crate::schemas::SourceSchemas;
 
 /// Part of the topics to copy.
@@ -77,7 +77,7 @@ pub struct Source {
     /// Partitions that an archive has only partly, so that committed offsets cannot be translated.
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// True if the copy has no other end than that of the partitions in a cluster.
-    pub(crate) ends_with_log: bool,
+    ends_with_log: bool,
     /// True if records are left out between those that are copied.
     pub(crate) is_filtered: bool,
     /// True if only the newest records are selected.
@@ -137,6 +137,7 @@ impl Source {
         source.read_topics(client, &topics).await?;
         let active = source.read_groups(client, &selection.groups).await?;
         source.read_offsets(client, &selection, observer).await?;
+        source.read_leader_epochs(client).await;
         source.check_groups(&selection.groups);
         let active = active.iter().filter(|id| source.contents.groups.contains_key(*id));
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
@@ -249,6 +250,43 @@ impl Source {
             topic.oldest_timestamp = topic.oldest_timestamp.into_iter().chain(time).min();
         }
         Ok(())
+    }
+
+    async fn read_leader_epochs(&mut self, client: &Client) {
+        let latest: Vec<_> =
+            self.contents.ranges().into_keys().map(|partition| (partition, OffsetSpec::Latest)).collect();
+        for (partition, found) in client.offsets(&latest, IsolationLevel::ReadUncommitted).await {
+            let Some(topic) = self.contents.topics.get_mut(&*partition.topic) else { continue };
+            let index = partition.partition.0;
+            match found {
+                Ok(found) => topic.leader_epochs.extend(found.leader_epoch.map(|epoch| (index, epoch.0))),
+                Err(error) => {
+                    topic.offsets.remove(&index);
+                    self.failures.push(Failure::of(partition.to_string(), &error));
+                }
+            }
+        }
+    }
+
+    /// Fails if a partition has lost records before `next`, which an earlier run has read in `epoch`. The partition may
+    /// have grown again since, with other records at these offsets.
+    pub(crate) async fn check_kept(
+        &self,
+        partition: &TopicPartition,
+        next: i64,
+        epoch: Option<i32>,
+    ) -> Result<(), Failure> {
+        let offsets = self.contents.topics.get(&*partition.topic).map(|topic| &topic.offsets);
+        let end = offsets.and_then(|offsets| offsets.get(&partition.partition.0)).map(|range| range.end);
+        let mut end = end.filter(|_| self.ends_with_log);
+        if let (Some(client), Some(epoch)) = (self.client(), epoch)
+            && self.contents.leader_epoch(partition) > Some(epoch)
+        {
+            let history = client.epoch_history(partition, LeaderEpoch(epoch), Offset(-1), 1).await;
+            let history = history.map_err(|error| Failure::of(partition.to_string(), &error))?;
+            end = end.into_iter().chain(history.steps.first().map(|step| step.end.0)).min();
+        }
+        end.filter(|end| *end < next).map_or(Ok(()), |end| Err(truncated(partition, end)))
     }
 
     /// Limits the copy to the newest records of all partitions.

@@ -1,15 +1,17 @@
 //! Tests of `kr copy` between two dev clusters, `old` and `new`.
 
 mod archives;
+mod losses;
 mod random;
 mod rights;
 mod schemas;
 
 use std::process::Output;
+use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{User, text, words};
+use super::{User, text, within, words};
 
 /// User who has both clusters, and runs commands in the home directory.
 struct Clusters(User);
@@ -123,7 +125,11 @@ fn selections_of_consume_apply() {
 fn deleted_and_changed_records_are_reported() {
     let clusters = Clusters::with_orders("");
     let copy = "copy orders --from old --to new --no-groups";
-    clusters.says(&format!("{copy} --until 4 -C retention.ms=3600000"), 0, &["deletes records after 3600s"]);
+    clusters.says(
+        &format!("{copy} --until 4 -C retention.ms=3600000"),
+        0,
+        &["earlier than the source (retention.ms=3600000)"],
+    );
     clusters.says(
         &format!("{copy} --verify --dry-run"),
         3,
@@ -145,4 +151,44 @@ fn undo_removes_the_topic_of_a_copy() {
     let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
     clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
     assert_eq!(clusters.done("topic list -c new -o name"), "");
+}
+
+#[test]
+fn share_group_continues_at_its_start_offset() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("group config set workers share.auto.offset.reset=earliest -c old --yes");
+    assert_eq!(clusters.values("orders -c old --share workers -n 3"), "2 3 4");
+    clusters.done("copy orders --from old --to new -g workers");
+    assert_eq!(clusters.values("orders -c new --share workers -n 2"), "5 6");
+}
+
+#[test]
+fn replicas_are_left_out_only_if_the_target_has_no_brokers_for_them() {
+    let clusters = Clusters::up("");
+    clusters.done("dev up -d --port 0 --name three");
+    clusters.done("topic create orders -c three -p 1 -r 3");
+    clusters.says("copy orders --from three --to new", 0, &["gets 1 instead of 3 replicas"]);
+    clusters.done("dev stop 3 --name three --wait");
+    clusters.done("copy orders -c three --as second");
+    assert_eq!(clusters.item("topic list second -c three")["replication_factor"], 3);
+}
+
+#[test]
+fn open_transaction_ends_a_copy_and_the_next_run_adds_its_records() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("dev fault add --name old --from kr --api EndTxn --silence");
+    std::fs::write(clusters.0.home.path().join("in.txt"), "10\n").unwrap();
+    let mut command = clusters.0.command(&words("produce orders in.txt -c old -p 0 --transactional-id shop"));
+    let mut producer = command.current_dir(clusters.0.home.path()).spawn().unwrap();
+    clusters.done("dev fault wait 1 --name old");
+    producer.kill().unwrap();
+    producer.wait().unwrap();
+    clusters.produce("orders -c old -p 0", 11..12);
+    let copy = "copy orders --from old --to new --no-groups";
+    clusters.says(copy, 0, &["orders-0 is copied only up to its open transaction"]);
+    assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9");
+    clusters.done("dev heal --name old");
+    clusters.done("txn terminate shop -c old --yes");
+    assert!(within(Duration::from_secs(60), || clusters.item(copy)["records"] == 1));
+    assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9 11");
 }

@@ -54,3 +54,16 @@ fn ids_are_rewritten_also_through_an_archive_and_plain_numbers_are_not() {
     clusters.done("copy --from-archive a.kra -c third --as second --where value.id==2");
     assert_eq!(read("second", "third"), "|{\"id\":2,\"note\":\"n\"}\n");
 }
+
+#[test]
+fn record_of_a_deleted_schema_can_be_decoded_in_the_target() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.write("v1.avsc", format!("{ORDER}]}}"));
+    clusters.write("in.json", r#"{"id":1}"#);
+    clusters.done("schema register orders-value v1.avsc -c old");
+    clusters.done("topic create orders -c old -p 1");
+    clusters.done("produce orders in.json -c old --encode");
+    clusters.done("schema delete orders-value -c old --yes");
+    clusters.says("copy orders --from old --to new --verify", 0, &["registered kr-copy-1-"]);
+    assert_eq!(clusters.values("orders -c new --decode"), r#"{"id":1}"#);
+}

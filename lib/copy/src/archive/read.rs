@@ -156,6 +156,9 @@ impl Archive {
             topic.offsets.values_mut().for_each(|range| range.end = range.start);
             if let Some(earlier) = self.contents.topics.remove(&name) {
                 topic.offsets.extend(earlier.offsets);
+                for (index, epoch) in earlier.leader_epochs {
+                    topic.leader_epochs.entry(index).or_insert(epoch);
+                }
                 topic.oldest_timestamp =
                     topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
             }

@@ -15,7 +15,7 @@ use super::read::Archive;
 use crate::batch::Run;
 use crate::contents::{Ranges, is_compacted};
 use crate::convert::Converter;
-use crate::reader::{Input, Reader, truncated};
+use crate::reader::{Input, Reader};
 use crate::schemas::SchemaCopy;
 use crate::source::Source;
 use crate::tally::{Tally, TopicCopy};
@@ -58,12 +58,18 @@ impl ArchiveCopy {
         });
         source.contents.drop_other_offsets();
         let mut ranges = source.contents.ranges();
-        for (partition, stored) in stored.map(|stored| stored.ranges()).unwrap_or_default() {
+        for (partition, copied) in stored.map(|stored| stored.ranges()).unwrap_or_default() {
             let Some(range) = ranges.get_mut(&partition) else { continue };
-            if stored.end > range.end && source.ends_with_log {
-                tally.fail(partition.clone(), truncated(&partition, range.end));
+            range.start = copied.end;
+            let epoch = stored.and_then(|stored| stored.leader_epoch(&partition));
+            if let Err(failure) = source.check_kept(&partition, copied.end, epoch).await {
+                // The archive keeps the earlier epoch, so that the next run finds the loss too.
+                if let Some(topic) = source.contents.topics.get_mut(&*partition.topic) {
+                    topic.leader_epochs.remove(&partition.partition.0);
+                }
+                range.end = range.start;
+                tally.fail(partition, failure);
             }
-            range.start = stored.end;
             source.converter.only.clear();
         }
         if let Some(mut schemas) = source.schemas.take() {

@@ -34,6 +34,8 @@ pub(super) enum Entry {
     Copy { format: String, of: CopyIdentity, target_topic_id: Option<String> },
     /// The partition continues at these offsets.
     At { partition: i32, source: i64, target: i64 },
+    /// The source has this leader epoch at the start of a run.
+    LeaderEpoch { partition: i32, epoch: i32 },
     /// A batch is about to be sent.
     Send { partition: i32, batch: SentBatch },
     /// The target has the last batch that was sent, from this offset.
@@ -58,6 +60,8 @@ pub(super) struct PartitionProgress {
     pub first: i64,
     /// Source offset to continue at.
     pub next: i64,
+    /// Leader epoch of the source at the start of the last run. No copied record has a later one.
+    pub leader_epoch: Option<i32>,
     /// Target offset after the last copied record.
     pub target_end: i64,
     /// Batch that the target may have or still get.
@@ -93,6 +97,9 @@ impl TopicProgress {
                 let progress = self.partitions.entry(partition).or_insert_with(new);
                 progress.in_doubt.take_if(|batch| batch.runs.first().is_none_or(|run| run.0 < source));
                 (progress.next, progress.target_end) = (source, target);
+            }
+            Entry::LeaderEpoch { partition, epoch } => {
+                self.partitions.get_mut(&partition).ok_or_else(unknown)?.leader_epoch = Some(epoch);
             }
             Entry::Send { partition, batch } => {
                 self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt = Some(batch);

@@ -14,7 +14,6 @@ use super::ClusterCopy;
 use super::progress::{Entry, SentBatch};
 use crate::batch::count_of;
 use crate::contents::partition_of;
-use crate::reader::truncated;
 
 impl ClusterCopy {
     /// Settles the batches in doubt, and gives up targets that have other records than expected. The topics come with the
@@ -76,9 +75,6 @@ impl ClusterCopy {
         if known.has_lost_records || log.end < known.target_end {
             return Err(lost_records(&target));
         }
-        if known.next > wanted.end && self.source.ends_with_log {
-            return Err(truncated(partition, wanted.end));
-        }
         if let Some(batch) = &known.in_doubt {
             let found = find_batch(&self.client, &target, batch, known.target_end..log.end).await;
             let found = found.map_err(|error| Failure::of(target.to_string(), &error))?;
@@ -87,6 +83,7 @@ impl ClusterCopy {
                 .for_each(|target| topic.progress.record(Entry::Ack { partition: index, target }));
         }
         let known = &topic.progress.state.partitions[&index];
+        self.source.check_kept(partition, known.next, known.leader_epoch).await?;
         if log.end > known.target_end && known.next < wanted.end {
             topic.has_other_records = true;
             topic.progress.record(Entry::At { partition: index, source: known.next, target: log.end });

@@ -126,46 +126,36 @@ impl ClusterCopy {
     }
 
     async fn plan_new(&mut self, sources: &[String], observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
-        let mut warnings = Vec::new();
         for source in sources {
             let (described, Some(topic)) =
                 (&self.source.contents.topics[source], self.topics.get_mut(source))
             else {
                 continue;
             };
-            let replicas =
-                self.options.replication_factor.unwrap_or(described.replication_factor.min(brokers));
-            if self.options.replication_factor.is_none() && replicas < described.replication_factor {
-                let (name, usual) = (&topic.name, described.replication_factor);
-                let brokers = counted(brokers, "running broker");
-                warnings.push(format!(
-                    "{name} gets {replicas} instead of {usual} replicas, as the target has {brokers}"
-                ));
-            }
             let mut configs = described.configs.clone().unwrap_or_default();
             configs.extend(self.options.configs.clone());
             topic.new = Some(NewTopic {
                 name: topic.name.clone(),
                 partitions: Some(described.partitions),
-                replication_factor: Some(replicas),
+                replication_factor: self.options.replication_factor.or(Some(described.replication_factor)),
                 assignments: Vec::new(),
                 configs,
             });
             topic.progress.restart(None);
             self.tally.failures.extend(described.missing_configs(source));
         }
-        warn_each(observer, warnings);
         self.validate(sources.to_vec(), observer).await
     }
 
-    /// Lets the cluster check new topics. A topic that it rejects loses the configs of other releases and vendors.
+    /// Lets the cluster check new topics. A topic that it rejects loses the configs of other releases and vendors, or the
+    /// replicas for which it has no brokers. Only the cluster knows that number: KRaft also uses brokers that are down.
     async fn validate(
         &mut self,
         mut sources: Vec<String>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let (by_target, mut warnings) = (self.sources_by_target(), Vec::new());
+        let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
         while !sources.is_empty() {
             let new: Vec<NewTopic> =
                 sources.drain(..).filter_map(|name| self.topics.get(&name)?.new.clone()).collect();
@@ -187,6 +177,18 @@ impl ClusterCopy {
                         warnings.push(format!(
                             "{name} does not get {}, which the target rejects",
                             foreign.join(", ")
+                        ));
+                        sources.push(source.clone());
+                    }
+                    Err(error)
+                        if error.code() == Some(ErrorCode::INVALID_REPLICATION_FACTOR)
+                            && self.options.replication_factor.is_none()
+                            && new.replication_factor > Some(brokers) =>
+                    {
+                        let usual = new.replication_factor.replace(brokers).unwrap_or_default();
+                        let running = counted(brokers, "running broker");
+                        warnings.push(format!(
+                            "{name} gets {brokers} instead of {usual} replicas, as the target has {running}"
                         ));
                         sources.push(source.clone());
                     }

@@ -205,6 +205,9 @@ impl ClusterCopy {
             if range.is_empty() {
                 continue;
             }
+            if let Some(epoch) = self.source.contents.leader_epoch(&partition) {
+                topic.progress.record(Entry::LeaderEpoch { partition: index, epoch });
+            }
             let producer = match producer {
                 Some(known) => known,
                 None => *producer.insert(self.client.new_producer_id().await?),

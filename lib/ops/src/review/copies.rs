@@ -1,11 +1,9 @@
 //! The step that copies records into topics, and the configs with which a target would change or delete them.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use kr_client::safety::Operation;
 use kr_text::count::counted;
-use kr_text::duration::show_duration;
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
@@ -81,11 +79,10 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
                 "retention.ms",
                 "-1",
             );
-        } else if let Some(own) = limit(target, "retention.ms").filter(|own| *own < i64::MAX)
+        } else if limit(target, "retention.ms").is_some_and(|own| own < i64::MAX)
             && (had_no_retention || lower("retention.ms").is_some())
         {
-            let time = show_duration(Duration::from_millis(own.unsigned_abs()));
-            add(format!("deletes records after {time}, earlier than the source"), "retention.ms", "-1");
+            add("deletes records earlier than the source".to_owned(), "retention.ms", "-1");
         }
         if let Some((own, _)) = lower("retention.bytes") {
             let size = human_bytes(own.unsigned_abs());
