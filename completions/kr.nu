@@ -3831,7 +3831,7 @@ module completions {
   export extern "kr resend" [
     --record: string          # Only send this record; if it is no dead letter, send it to its own topic
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --from: string            # Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
     --where: string           # Only send records that match, such as `key == "a" && value.amount > 10`
     --limit(-n): string       # Stop after N records
