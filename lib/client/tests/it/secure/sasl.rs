@@ -135,7 +135,8 @@ async fn oauth_token_is_shared_by_all_connections() {
         let request = &requests[0];
         assert!(request.starts_with("POST /oauth/token?x=1 HTTP/1.1\r\n"), "{request}");
         assert!(request.to_lowercase().contains("authorization: basic bwu6z2vozwlt\r\n"), "{request}");
-        assert!(request.ends_with("grant_type=client_credentials&scope=kafka+all"), "{request}");
+        // As in Java, only `sasl.oauthbearer.header.urlencode` encodes the scope.
+        assert!(request.ends_with("grant_type=client_credentials&scope=kafka all"), "{request}");
         assert!(proxy.messages.lock().unwrap().last().unwrap().contains(&own));
     }
 }
@@ -145,13 +146,15 @@ async fn oauth_token_is_shared_by_all_connections() {
 async fn signed_assertion_is_exchanged_for_a_token() {
     const RETRIEVER: &str = "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever";
     const GRANT: &str = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
-    const INSTEAD: &str = "grant_type=client_credentials&client_assertion_type=\
+    const INSTEAD: &str = "client_assertion_type=\
                            urn%3Aietf%3Aparams%3Aoauth%3Aclient-assertion-type%3Ajwt-bearer&client_assertion=";
     let cluster = FakeCluster::start(1);
     let proxy = Proxy::start(&cluster, requirements(&["OAUTHBEARER"])).await;
     let key = file(&rcgen::KeyPair::generate().unwrap().serialize_pem());
     let key = key.path().display().to_string();
-    for (retriever, body) in [(RETRIEVER, GRANT), ("", INSTEAD)] {
+    for (retriever, start, end) in
+        [(RETRIEVER, GRANT, "&scope=kafka"), ("", INSTEAD, "&grant_type=client_credentials&scope=kafka")]
+    {
         let answer = format!("{{\"access_token\":\"{}\"}}", token("me", 3600));
         let endpoint = TokenEndpoint::start(None, "200 OK", answer).await;
         let url = format!("http://{}/", endpoint.address);
@@ -169,7 +172,7 @@ async fn signed_assertion_is_exchanged_for_a_token() {
         let requests = endpoint.requests.lock().unwrap();
         let (head, sent) = requests[0].split_once("\r\n\r\n").unwrap();
         assert!(!head.to_lowercase().contains("authorization"), "{head}");
-        assert!(sent.starts_with(body) && sent.ends_with("&scope=kafka"), "{sent}");
+        assert!(sent.starts_with(start) && sent.ends_with(end), "{sent}");
     }
 }
 
