@@ -81,6 +81,8 @@ def _note(config):
         return "odd list"
     if name == "log.retention.ms" and value in ("0", "-2"):
         return "retention"
+    if name == "log.cleanup.policy" and value == "compact,compact":
+        return "repeated element"
     return "not dynamic" if name in _NOT_DYNAMIC else ""
 
 

@@ -56,8 +56,9 @@ KNOWN = {
     ],
     "A `read_committed` fetch ends before an aborted transaction.": [_seen("Fetch", ".*AbortedTransactions.length", "1", "0")],
     "The broker compresses a batch.": [_seen("DescribeLogDirs", ".*PartitionSize", r"[1-9]\d*", r"[1-9]\d*")],
-    "A consumer group uses the server-side assignor `range`, and its members have different subscriptions.": [
+    "The members of a consumer group (KIP-848) have different subscriptions.": [
         _seen("ConsumerGroupDescribe", r"Groups\.Members\.TargetAssignment\..*"),
+        _seen("ConsumerGroupHeartbeat", "Assignment.TopicPartitions.length", "[01]", "[01]"),
     ],
     "A reassignment replaces one that is still running.": [_seen("ListPartitionReassignments", "Topics.*", mutation="replaced")],
     "A controller refuses a Fetch of version 16 because of an old epoch.": [
@@ -114,6 +115,7 @@ KNOWN = {
     ],
     "An epoch, an acknowledged offset or the id of a leader is negative.": [
         _seen("OffsetForLeaderEpoch|InitProducerId", _ANY, mutation=".*Epoch=-2"),
+        _seen("ListOffsets", _CODE, "74", "0", ".*CurrentLeaderEpoch=-2"),
         _seen("ShareFetch|ShareAcknowledge", _CODE, ours="42", mutation=r".*Offset=-\d"),
         _seen("(Begin|End)QuorumEpoch", _CODE, ours="42", mutation=r".*LeaderId=-\d"),
         _seen("Vote", "ErrorCode", "0", "42", r".*ReplicaId=-\d"),
@@ -127,6 +129,12 @@ KNOWN = {
     "A change of configs that is sent to a controller has a null value or an unknown resource type.": [
         _seen(_ALTER_CONFIGS, _CODE, "0|35|40", "42", ".*(Value=null|ResourceType=.*)", "controller"),
     ],
+    "A list in a broker config has an element twice.": [_seen(_ALTER_CONFIGS, _CODE, "42", "0", "repeated element")],
+    "AlterPartition has no topics, and a wrong broker epoch.": [_seen("AlterPartition", "ErrorCode", "0", "77", "Topics=empty")],
+    "A broker registers without `metadata.version`.": [_seen("BrokerRegistration", "ErrorCode", "35", "119", "Features.*")],
+    "The owner of a delegation token has another type than `User`.": [
+        _seen("CreateDelegationToken", "ErrorCode", "0", "67", "OwnerPrincipalType=.*"),
+    ],
     "An unknown feature is set to level 0.": [_seen("UpdateFeatures", "ErrorCode", "95", "0", mutation=".*Feature=.*")],
     "A request is invalid in two ways, or an Envelope has no request.": [
         _seen("(Add|Remove|Update)RaftVoter|DescribeClientQuotas", "ErrorCode", "42|127", "35"),
@@ -134,7 +142,9 @@ KNOWN = {
         _seen("Vote", _CODE, "42", "74"),
         _seen("FetchSnapshot", "ErrorCode", "42", "3", ".*=(empty|twice)"),
         _seen("Produce", _CODE, "87", "[1-9].*", _BATCH + "{'wrong_length': -?1}"),
+        _seen("Produce", _CODE, "48", "21", "Acks=.*"),
         _seen("AlterConfigs", _CODE, "42", "40"),
+        _seen("IncrementalAlterConfigs", _CODE, "40", "42", "odd list"),
     ],
 }
 

@@ -312,7 +312,7 @@ class Scenario:
             found = [("Connection", *("closed" if each == CLOSED else sorted(error_codes(each)) for each in responses))]
         # Other fields follow from the errors.
         self._record(request, [each for each in found if each[0].endswith("ErrorCode")] or found)
-        if self._ends or (found and not _ONLY_READS.fullmatch(request.api) and _has_diverged(request, responses, found)):
+        if self._ends or _differs_later(request) or (found and not _ONLY_READS.fullmatch(request.api) and _has_diverged(request, responses, found)):
             raise Ended
         return theirs
 
@@ -320,11 +320,18 @@ class Scenario:
         self._results.differences += [Difference(request, *each, list(self._history)) for each in found]
 
 
+def _differs_later(request):
+    """Returns true for a mutation that the manual lists because it changes the responses to later requests."""
+    if request.api == "Produce":
+        return bool(request.fields.get("TransactionalId")) and request.mutation.endswith("{'sequence': -1}")
+    return re.fullmatch("SubscribedTopicRegex=(?!empty).*", request.mutation) is not None
+
+
 def _has_diverged(request, responses, found):
     """Returns true if a request with differences may have left the clusters in different states."""
     if any(path in ("SessionId", "Connection") or (path.endswith("ErrorCode") and 0 in codes) for path, *codes in found):
         return True
-    if request.api.startswith("Share"):
+    if request.api.startswith("Share") or request.api == "ConsumerGroupHeartbeat":
         return True
     return any(map(succeeded, responses)) and (bool(request.mutation) or not all(map(succeeded, responses)))
 
