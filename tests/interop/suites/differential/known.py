@@ -143,6 +143,7 @@ KNOWN = {
         _seen("FetchSnapshot", "ErrorCode", "42", "3", ".*=(empty|twice)"),
         _seen("Produce", _CODE, "87", "[1-9].*", _BATCH + "{'wrong_length': -?1}"),
         _seen("Produce", _CODE, "48", "21", "Acks=.*"),
+        _seen("Produce", _CODE, "47", "87", _BATCH + "{'wrong_offsets': 1}"),
         _seen("AlterConfigs", _CODE, "42", "40"),
         _seen("IncrementalAlterConfigs", _CODE, "40", "42", "odd list"),
     ],
