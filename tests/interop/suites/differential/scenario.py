@@ -312,7 +312,8 @@ class Scenario:
             found = [("Connection", *("closed" if each == CLOSED else sorted(error_codes(each)) for each in responses))]
         # Other fields follow from the errors.
         self._record(request, [each for each in found if each[0].endswith("ErrorCode")] or found)
-        if self._ends or _differs_later(request) or (found and not _ONLY_READS.fullmatch(request.api) and _has_diverged(request, responses, found)):
+        has_diverged = found and not _ONLY_READS.fullmatch(request.api) and _has_diverged(request, responses, found)
+        if self._ends or has_diverged or _differs_later(request):
             raise Ended
         return theirs
 
