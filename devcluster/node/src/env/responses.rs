@@ -66,9 +66,13 @@ impl Env {
             self.throttle_response(conn, &quota, &mut response);
             self.conns.observer.responded(conn, position, api_version, &response);
         }
-        let is_not_controller = response.leading_error() == Some(ErrorCode::NOT_CONTROLLER);
+        if let Origin::Envelope { outer, is_retried: true } = origin
+            && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER)
+        {
+            return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
+        }
         if let (ResponseKind::ElectLeaders(response), 0) = (&mut response, api_version) {
-            // A refusal does not know the version. This one has the error only in its partitions.
+            // Version 0 has no top-level error. The partitions of a refusal already have it.
             response.error_code = ErrorCode::NONE.0;
         }
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
@@ -91,12 +95,7 @@ impl Env {
                 let frame = frame.into_iter().map(Piece::from).collect();
                 self.send_or_delay(conn, position, frame, fault);
             }
-            Origin::Envelope { outer, is_retried } => {
-                if is_retried && is_not_controller {
-                    return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
-                }
-                self.respond(outer, wrapped(&frame));
-            }
+            Origin::Envelope { outer, .. } => self.respond(outer, wrapped(&frame)),
             Origin::Local { .. } | Origin::Remainder { .. } => unreachable!("these were answered above"),
         }
     }
