@@ -132,7 +132,7 @@ KNOWN = {
     "A list in a broker config has an element twice.": [_seen(_ALTER_CONFIGS, _CODE, "42", "0", "repeated element")],
     "AlterPartition has no topics, and a wrong broker epoch.": [_seen("AlterPartition", "ErrorCode", "0", "77", "Topics=empty")],
     "A broker registers without `metadata.version`.": [_seen("BrokerRegistration", "ErrorCode", "35", "119", "Features.*")],
-    "The owner of a delegation token has another type than `User`.": [
+    "The owner of a delegation token is not of type `User`.": [
         _seen("CreateDelegationToken", "ErrorCode", "0", "67", "OwnerPrincipalType=.*"),
     ],
     "An unknown feature is set to level 0.": [_seen("UpdateFeatures", "ErrorCode", "95", "0", mutation=".*Feature=.*")],
