@@ -41,7 +41,7 @@ UNSET = {
 }
 # Exceptions to the usual refusal, which is at the top level if it has an error code, and otherwise in the items.
 REFUSALS = {
-    "AtTopAndInItems": "AddPartitionsToTxn DescribeUserScramCredentials",
+    "AtTopAndInItems": "AddPartitionsToTxn DescribeUserScramCredentials ElectLeaders",
     "InItems": "FindCoordinator OffsetFetch",
     "Nowhere": "DeleteShareGroupState DescribeTopicPartitions Fetch InitProducerId InitializeShareGroupState Metadata "
     "Produce ReadShareGroupState ReadShareGroupStateSummary WriteShareGroupState",

@@ -71,10 +71,6 @@ impl Env {
         {
             return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
         }
-        if let (ResponseKind::ElectLeaders(response), 0) = (&mut response, api_version) {
-            // Version 0 has no top-level error. The partitions of a refusal already have it.
-            response.error_code = ErrorCode::NONE.0;
-        }
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
             Ok(frame) => frame,
             Err(error) => {

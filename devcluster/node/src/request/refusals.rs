@@ -16,10 +16,5 @@ pub(crate) fn answer(request: &RequestKind, code: ErrorCode, message: &str) -> A
 
 /// Builds the response that rejects a request. Returns `None` if only its handler can build one.
 pub(crate) fn refuse(request: &RequestKind, code: ErrorCode, message: &str) -> Option<ResponseKind> {
-    let rejection = Rejection::new(code, message);
-    match request {
-        // Version 0 has errors only for partitions, so Kafka sets them in every version.
-        RequestKind::ElectLeaders(_) => Some(request.refuse_with_items(&rejection, 1)),
-        _ => request.refuse(&rejection),
-    }
+    request.refuse(&Rejection::new(code, message))
 }

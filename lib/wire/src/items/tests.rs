@@ -94,6 +94,18 @@ fn response_that_fails_as_a_whole_gets_no_rejected_items() {
 }
 
 #[test]
+fn refusal_can_be_encoded_in_every_version() {
+    for row in crate::api::rows() {
+        let request = RequestKind::blank(ApiKey::try_from(row.key).expect(row.name));
+        let Some(response) = request.refuse(&DENIED.into()) else { continue };
+        for version in row.min..=row.max {
+            let encoded = crate::message::encode_response(1, row.key, version, &response);
+            assert!(encoded.is_ok(), "{} v{version}: {encoded:?}", row.name);
+        }
+    }
+}
+
+#[test]
 fn items_without_names_or_results_are_not_separate() {
     assert!(offset_delete(&[]).has_separate_items(0));
     assert!(!RequestKind::from(m::CreateAclsRequest::default()).has_separate_items(3));

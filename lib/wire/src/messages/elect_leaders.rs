@@ -23,7 +23,7 @@ message! {
 
     ElectLeadersResponse {
         throttle_time_ms with_throttle_time_ms: i32;
-        error_code with_error_code: i16, since 1;
+        error_code with_error_code: i16, since 1, ignorable;
         replica_election_results with_replica_election_results: Vec<ReplicaElectionResult>;
     }
 
@@ -40,7 +40,7 @@ message! {
 }
 
 items! {
-    AtTop (Code => error_code) {
+    AtTopAndInItems (Code => error_code) {
         topic_partitions => replica_election_results (Topic topic => topic) {
             partitions => partition_result (Partition self => partition_id, Code => error_code, Message => error_message) {}
         }
