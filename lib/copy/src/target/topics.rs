@@ -15,6 +15,7 @@ use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
 use kr_text::count::counted;
 use kr_text::shell::operand;
+use rustix::io::Errno;
 
 use super::progress::{CopyIdentity, ProgressFile};
 use super::{ClusterCopy, TOPIC_PLACEHOLDER};
@@ -51,9 +52,13 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
             format!("another process is making the same copy to topic \"{topic}\""),
         );
     }
-    OpsError::failed(format!("cannot use the progress file {}", path.display()))
-        .caused_by(error)
-        .hint("select another directory with --progress-dir")
+    let hint = match Errno::from_io_error(&error) {
+        Some(Errno::MFILE) => {
+            "each topic keeps one file open: raise `ulimit -n`, or copy fewer topics at once"
+        }
+        _ => "select another directory with --progress-dir",
+    };
+    OpsError::failed(format!("cannot use the progress file {}", path.display())).caused_by(error).hint(hint)
 }
 
 impl ClusterCopy {
@@ -275,5 +280,17 @@ impl ClusterCopy {
         }
         self.add_undo(UndoData::DeleteTopics { topics: created }, observer);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hint_for_a_progress_file_fits_the_cause() {
+        let hint = |errno: Errno| progress_error("t", Path::new("t.jsonl"), errno.into()).hints.concat();
+        assert!(hint(Errno::MFILE).contains("ulimit -n"));
+        assert!(hint(Errno::ACCESS).contains("--progress-dir"));
     }
 }
