@@ -1,6 +1,6 @@
 //! Fault rule in the output of all verbs of `kr dev fault`.
 
-use kr_devcluster::{FaultAction, RuleState, RuleStatus, Selector};
+use kr_devcluster::{ErrorName, FaultAction, RuleState, RuleStatus, Selector};
 
 use crate::commands::prelude::*;
 
@@ -17,6 +17,7 @@ pub(super) struct FaultRuleRow {
     /// `error`, `delay`, `throttle`, `silence`, `close-before` or `close-after`.
     action: &'static str,
     /// Name of the injected error, or its number for the schema registry.
+    #[schemars(with = "Option<ErrorName>")]
     error: Option<String>,
     /// Length of the delay or the throttle time.
     time_ms: Option<u64>,
