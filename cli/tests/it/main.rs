@@ -36,6 +36,7 @@ mod partitions;
 mod process;
 mod reassignments;
 mod recorded;
+mod released;
 mod schema_commands;
 mod schemas;
 mod screen;
