@@ -5,10 +5,17 @@ use clap::error::ErrorKind;
 use kr::tree;
 use kr::vocabulary::long_names;
 
+use crate::vocabulary::find;
+
 const RELEASED: &str = include_str!("../data/released.txt");
 
-fn find<'a>(root: &'a Command, line: &str) -> Option<&'a Command> {
-    line.split(' ').skip(1).try_fold(root, |command, word| command.find_subcommand(word))
+/// Returns the two halves of each line about a command that has this separator.
+fn entries(separator: &str) -> Vec<(&'static str, &'static str)> {
+    RELEASED
+        .lines()
+        .filter(|line| line.starts_with("kr"))
+        .filter_map(|line| line.split_once(separator))
+        .collect()
 }
 
 /// Returns the options of a line, with those that GLOBAL and OUTPUT stand for.
@@ -44,14 +51,10 @@ fn released_options_are_accepted() {
     let mut root = tree::full();
     root.build();
     let mut lost = Vec::new();
-    let lines: Vec<_> = RELEASED
-        .lines()
-        .filter(|line| line.starts_with("kr"))
-        .filter_map(|line| line.split_once(':'))
-        .collect();
+    let lines = entries(":");
     assert!(lines.len() > 250, "only {} commands were read", lines.len());
     for (line, listed) in lines {
-        let command = find(&root, line).expect(line);
+        let command = find(&root, line);
         let refused = options(listed).into_iter().filter(|option| !accepts(command, line, option));
         lost.extend(refused.map(|option| format!("{line} {option}")));
     }
@@ -61,14 +64,10 @@ fn released_options_are_accepted() {
 #[test]
 fn released_aliases_mean_the_same_commands() {
     let root = tree::full();
-    let aliases: Vec<_> = RELEASED
-        .lines()
-        .filter(|line| line.starts_with("kr"))
-        .filter_map(|line| line.split_once(" = "))
-        .collect();
+    let aliases = entries(" = ");
     assert!(aliases.len() > 100, "only {} aliases were read", aliases.len());
     for (alias, meant) in aliases {
-        assert!(std::ptr::eq(find(&root, alias).expect(alias), find(&root, meant).expect(meant)), "{alias}");
+        assert!(std::ptr::eq(find(&root, alias), find(&root, meant)), "{alias}");
     }
 }
 
@@ -77,7 +76,7 @@ fn changed_option_is_noticed() {
     let mut root = tree::full();
     root.build();
     let line = "kr logdir list";
-    let accepts = |option| accepts(find(&root, line).expect(line), line, option);
+    let accepts = |option| accepts(find(&root, line), line, option);
     assert!(accepts("--output,-o=json|yaml"));
     for changed in ["--outputs=", "--output,-O=", "--output", "--output=json|xml", "--no-headers="] {
         assert!(!accepts(changed), "{changed}");

@@ -42,8 +42,10 @@ fn shown_options(command: &Command) -> impl Iterator<Item = (&str, &Arg)> {
     command.get_arguments().filter(|arg| !arg.is_hide_set()).filter_map(|arg| Some((arg.get_long()?, arg)))
 }
 
-fn find<'a>(root: &'a Command, path: &str) -> &'a Command {
-    path.split(' ').fold(root, |command, word| command.find_subcommand(word).expect(path))
+/// Returns the command with this path, which may begin with `kr`.
+pub fn find<'a>(root: &'a Command, path: &str) -> &'a Command {
+    let words = path.split(' ').skip_while(|word| *word == "kr");
+    words.fold(root, |command, word| command.find_subcommand(word).expect(path))
 }
 
 fn all_commands(command: &Command) -> Vec<&Command> {
