@@ -90,8 +90,8 @@ def row(field, valid):
         line += f", since {first}"
     if last is not None and last < valid[1]:
         line += f", until {last}"
-    # A refusal is built without a version, so older versions leave out an error code that was added later.
-    if is_partial and field.get("ignorable") or first > valid[0] and field["name"] == "ErrorCode":
+    # Refusals set the error code in every version. Versions without the field omit it.
+    if (is_partial and field.get("ignorable")) or (first > valid[0] and field["name"] == "ErrorCode"):
         line += ", ignorable"
     if "nullableVersions" in field:
         null_first, null_last = versions(field["nullableVersions"])
