@@ -123,7 +123,7 @@ class AgreementTests(AdminSuite):
         self.same_unhealthy({"under-replicated": 0, "under-min-isr": 0})
         self.fail_broker(VICTIM)
         self.same_unhealthy({"under-replicated": 2, "under-min-isr": 0})
-        self.kr("topic", "config", "set", "isr", "min.insync.replicas=3")
+        self.kr("topic", "config", "set", "isr", "min.insync.replicas=3", "--yes")
         until("the new minimum applies", lambda: len([p for p in self.our_unhealthy("under-min-isr") if p[0] == "isr"]) >= 2)
         self.agree(lambda: self.their_unhealthy("under-min-isr"), lambda: self.our_unhealthy("under-min-isr"))
         self.heal_broker(VICTIM)
