@@ -58,7 +58,10 @@ impl ClassicGroup {
             member.wait(Waiting::Sync(waiter), fx);
         }
         self.synced(&request.member_id, fx);
-        if self.is_leader(&request.member_id) {
+        // A generation has one assignment. A second one may be a delayed request from the time of another coordinator,
+        // which used the same generation for other members.
+        let is_first = matches!(self.phase, Phase::CompletingRebalance { storing: None, .. });
+        if is_first && self.is_leader(&request.member_id) {
             self.store_assignment(request, fx, now);
         }
     }

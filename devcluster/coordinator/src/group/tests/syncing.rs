@@ -87,14 +87,17 @@ fn assignment_of_an_old_generation_is_ignored() {
 }
 
 #[test]
-fn later_assignment_of_a_generation_wins() {
+fn first_assignment_of_a_generation_wins() {
     let mut rig = Rig::new();
     let (leader, _) = assigning_pair(&mut rig);
     let first = rig.sync(&leader, 1, &[(&leader, "old")]);
     let second = rig.sync(&leader, 1, &[(&leader, "new")]);
     assert_eq!(error(&mut rig, first), ErrorCode::REBALANCE_IN_PROGRESS);
     rig.replicate();
-    assert_eq!(rig.synced(second).assignment.as_ref(), b"new");
+    assert_eq!(rig.synced(second).assignment.as_ref(), b"old");
+    let recorded = rig.last_group_record().expect("a record of the group");
+    let member = recorded.members.iter().find(|m| m.member_id == leader).expect("the leader");
+    assert_eq!(member.assignment.as_ref(), b"old");
 }
 
 #[test]
