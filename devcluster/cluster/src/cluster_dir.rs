@@ -25,8 +25,8 @@ use crate::error::UpError;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, NodeState, State, StateError};
 
-/// Number of attempts to create or delete a directory that another process changes.
-const ATTEMPTS: usize = 100;
+/// Maximum number of attempts to create a directory that other processes delete meanwhile.
+const CREATE_ATTEMPTS: usize = 100;
 
 /// File in [`ClusterDir::logs`] that receives the standard error of a background process, usually panics.
 pub const PROCESS_LOG: &str = "process.log";
@@ -136,8 +136,11 @@ impl ClusterDir {
     pub fn create(&self) -> Result<(), UpError> {
         let create = || DirBuilder::new().recursive(true).mode(0o700).create(self.logs());
         // Until this process holds the lock, another one may take the directory for a leftover and delete it.
-        retry_on(io::ErrorKind::NotFound, create)
-            .map_err(|source| UpError::disk("create", &self.logs(), source))
+        let is_deleted =
+            |made: &io::Result<()>| made.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound);
+        let made =
+            (1..CREATE_ATTEMPTS).map(|_| create()).find(|made| !is_deleted(made)).unwrap_or_else(create);
+        made.map_err(|source| UpError::disk("create", &self.logs(), source))
     }
 
     /// Opens [`PROCESS_LOG`] for appending.
@@ -274,18 +277,11 @@ impl ClusterDir {
     /// Deletes the directory and its content.
     pub fn remove(&self) -> io::Result<()> {
         let _ = fs::remove_file(self.control_socket());
-        // A command that outlives its test can still add its journal.
-        match retry_on(io::ErrorKind::DirectoryNotEmpty, || fs::remove_dir_all(&self.dir)) {
+        match fs::remove_dir_all(&self.dir) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
     }
-}
-
-/// Repeats an action that fails with this kind of error because another process changes the directory.
-fn retry_on(kind: io::ErrorKind, mut action: impl FnMut() -> io::Result<()>) -> io::Result<()> {
-    let is_final = |result: &io::Result<()>| !result.as_ref().is_err_and(|error| error.kind() == kind);
-    (1..ATTEMPTS).map(|_| action()).find(is_final).unwrap_or_else(action)
 }
 
 /// Deletes the content of a directory except the names in `kept`.
@@ -313,19 +309,6 @@ fn fingerprint(text: &OsStr) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_the_error_of_a_race_is_retried() {
-        use io::ErrorKind::{DirectoryNotEmpty, PermissionDenied};
-        let outcome = |errors: &[io::ErrorKind]| {
-            let mut errors = errors.iter();
-            let action = || errors.next().map_or(Ok(()), |kind| Err((*kind).into()));
-            retry_on(DirectoryNotEmpty, action).map_err(|error| error.kind())
-        };
-        assert_eq!(outcome(&[DirectoryNotEmpty; 2]), Ok(()));
-        assert_eq!(outcome(&[DirectoryNotEmpty, PermissionDenied]), Err(PermissionDenied));
-        assert_eq!(outcome(&[DirectoryNotEmpty; 1000]), Err(DirectoryNotEmpty));
-    }
 
     #[test]
     fn lock_has_one_holder_and_is_visible_to_others() {
