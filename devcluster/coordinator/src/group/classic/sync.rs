@@ -58,8 +58,8 @@ impl ClassicGroup {
             member.wait(Waiting::Sync(waiter), fx);
         }
         self.synced(&request.member_id, fx);
-        // A generation has one assignment. A second one may be a delayed request from the time of another coordinator,
-        // which used the same generation for other members.
+        // Only the first assignment of a generation counts. A later one may be a delayed request for different members,
+        // because a previous coordinator may have used the same generation id.
         let is_first = matches!(self.phase, Phase::CompletingRebalance { storing: None, .. });
         if is_first && self.is_leader(&request.member_id) {
             self.store_assignment(request, fx, now);
