@@ -3,7 +3,7 @@
 //! | State | Next state | Condition |
 //! |---|---|---|
 //! | Fenced | Unfenced | The broker has applied its own registration. |
-//! | Unfenced | Fenced | The broker requests it. |
+//! | Unfenced | Fenced | The broker requests it, and no later heartbeat has arrived before this one. |
 //! | Unfenced | ControlledShutdown | The broker requests a shutdown, and is the leader of partitions. |
 //! | ControlledShutdown | ShutdownNow | All partitions have other leaders, and all active brokers know them. |
 //! | Fenced, Unfenced | ShutdownNow | The broker requests a shutdown, and is not the leader of any partition. |
@@ -97,6 +97,7 @@ impl Controller {
         request: &BrokerHeartbeatRequest,
         caught_up: bool,
     ) -> State {
+        let is_late = self.liveness.has_passed(broker.id, request.current_metadata_offset);
         match current {
             State::Fenced if request.want_shut_down => State::ShutdownNow,
             // A broker that has completed a controlled shutdown must register again before it can be unfenced.
@@ -104,7 +105,8 @@ impl Controller {
             State::Fenced if !request.want_fence && caught_up => State::Unfenced,
             State::Fenced => State::Fenced,
             State::Unfenced if request.want_fence && request.want_shut_down => State::ShutdownNow,
-            State::Unfenced if request.want_fence => State::Fenced,
+            // A broker asks to stay fenced while it starts. Apache Kafka also follows such a request if it arrives late.
+            State::Unfenced if request.want_fence && !is_late => State::Fenced,
             State::Unfenced if request.want_shut_down && self.leads_any(broker.id) => {
                 State::ControlledShutdown
             }

@@ -47,7 +47,14 @@ impl Liveness {
     pub fn renew(&mut self, id: NodeId, epoch: BrokerEpoch, ends: Mono, metadata_offset: i64) {
         let kept = self.sessions.get(&id).filter(|s| s.epoch == epoch);
         let shutdown_offset = kept.and_then(|s| s.shutdown_offset);
+        // Heartbeats on two connections may arrive out of order.
+        let metadata_offset = kept.map_or(metadata_offset, |s| s.metadata_offset.max(metadata_offset));
         self.sessions.insert(id, Session { epoch, ends, metadata_offset, shutdown_offset });
+    }
+
+    /// Returns true if the broker has reported a higher metadata offset than this one in its current session.
+    pub fn has_passed(&self, id: NodeId, metadata_offset: i64) -> bool {
+        self.sessions.get(&id).is_some_and(|s| s.metadata_offset > metadata_offset)
     }
 
     /// Removes the session of a broker.

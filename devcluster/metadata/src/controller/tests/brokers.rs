@@ -38,6 +38,23 @@ fn broker_stays_fenced_if_it_asks_for_it() {
 }
 
 #[test]
+fn late_heartbeat_from_the_start_does_not_fence_a_broker() {
+    let mut cluster = TestCluster::new();
+    let request = cluster.registration(1, 1);
+    cluster.register(&request);
+    let caught_up = cluster.heartbeat_of(1);
+    let behind = caught_up.current_metadata_offset - 1;
+    let starting = caught_up.clone().with_current_metadata_offset(behind).with_want_fence(true);
+    assert!(!cluster.send_heartbeat(&caught_up).is_fenced);
+    for _ in 0..2 {
+        assert!(!cluster.send_heartbeat(&starting).is_fenced);
+        assert!(!cluster.image().broker(NodeId(1)).unwrap().fenced);
+    }
+    let current = cluster.heartbeat_of(1).with_want_fence(true);
+    assert!(cluster.send_heartbeat(&current).is_fenced);
+}
+
+#[test]
 fn registration_with_another_cluster_id_is_rejected() {
     let mut cluster = TestCluster::new();
     let request = cluster.registration(1, 1).with_cluster_id(s("other"));
