@@ -35,6 +35,12 @@ async fn bootstrap_error(reply: impl Fn(&Seen<'_>) -> Reply + Send + 'static) ->
     text
 }
 
+/// ApiVersions and Metadata are sent together, and the time of either may end first.
+fn assert_request_timed_out(text: &str) {
+    let reasons = ["did not answer ApiVersions within 400ms", "Metadata received no response within 400ms"];
+    assert!(reasons.iter().any(|reason| text.contains(reason)), "{text}");
+}
+
 fn frame(correlation_id: i32, body: &[u8]) -> Vec<u8> {
     let length = i32::try_from(body.len() + 4).unwrap();
     [&length.to_be_bytes()[..], &correlation_id.to_be_bytes(), body].concat()
@@ -43,13 +49,13 @@ fn frame(correlation_id: i32, body: &[u8]) -> Vec<u8> {
 #[tokio::test]
 async fn unresponsive_broker_times_out_at_the_deadline() {
     let text = bootstrap_error(|_| Reply::Silence).await;
-    assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
+    assert_request_timed_out(&text);
 }
 
 #[tokio::test]
 async fn slow_response_times_out_at_the_deadline() {
     let text = bootstrap_error(|seen| Reply::Drip(frame(seen.header.correlation_id, &[0; 500]))).await;
-    assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
+    assert_request_timed_out(&text);
 }
 
 /// The client gives up on a peer that sends only an occasional byte, long before the 30 s deadline.
