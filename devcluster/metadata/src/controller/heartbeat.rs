@@ -3,7 +3,7 @@
 //! | State | Next state | Condition |
 //! |---|---|---|
 //! | Fenced | Unfenced | The broker has applied its own registration. |
-//! | Unfenced | Fenced | The broker requests it, and no later heartbeat has arrived before this one. |
+//! | Unfenced | Fenced | The broker requests it, and has not reported a higher metadata offset before. |
 //! | Unfenced | ControlledShutdown | The broker requests a shutdown, and is the leader of partitions. |
 //! | ControlledShutdown | ShutdownNow | All partitions have other leaders, and all active brokers know them. |
 //! | Fenced, Unfenced | ShutdownNow | The broker requests a shutdown, and is not the leader of any partition. |
@@ -105,7 +105,7 @@ impl Controller {
             State::Fenced if !request.want_fence && caught_up => State::Unfenced,
             State::Fenced => State::Fenced,
             State::Unfenced if request.want_fence && request.want_shut_down => State::ShutdownNow,
-            // A broker asks to stay fenced while it starts. Apache Kafka also follows such a request if it arrives late.
+            // A starting broker asks to stay fenced. Unlike Apache Kafka, kr ignores this request if it arrives late.
             State::Unfenced if request.want_fence && !is_late => State::Fenced,
             State::Unfenced if request.want_shut_down && self.leads_any(broker.id) => {
                 State::ControlledShutdown

@@ -16,7 +16,7 @@ use crate::image::{Broker, Image};
 struct Session {
     epoch: BrokerEpoch,
     ends: Mono,
-    /// Last metadata offset that the broker has applied. -1 before its first heartbeat.
+    /// Highest metadata offset that the broker has reported. -1 before its first heartbeat.
     metadata_offset: i64,
     /// Offset of the last record that moved leaderships away from a broker in controlled shutdown.
     shutdown_offset: Option<Offset>,

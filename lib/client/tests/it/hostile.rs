@@ -35,7 +35,7 @@ async fn bootstrap_error(reply: impl Fn(&Seen<'_>) -> Reply + Send + 'static) ->
     text
 }
 
-/// ApiVersions and Metadata are sent together, and the time of either may end first.
+/// ApiVersions and Metadata are sent together, and either may time out first.
 fn assert_request_timed_out(text: &str) {
     let reasons = ["did not answer ApiVersions within 400ms", "Metadata received no response within 400ms"];
     assert!(reasons.iter().any(|reason| text.contains(reason)), "{text}");
