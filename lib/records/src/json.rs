@@ -92,7 +92,7 @@ fn data_field(
 ) -> serde_json::Result<()> {
     let Some(text) = decoded.text() else { return field(out, prefix, &stored) };
     out.extend_from_slice(prefix.as_bytes());
-    let Outcome::Json { id, message, style } = &decoded.outcome else {
+    let Outcome::Json { id, message, style, .. } = &decoded.outcome else {
         out.extend_from_slice(text);
         return Ok(());
     };

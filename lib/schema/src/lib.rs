@@ -29,3 +29,4 @@ pub use frame::{Frame, FrameError, KEY_HEADER, SchemaId, VALUE_HEADER};
 pub use level::{Conflict, Direction, Level};
 pub use reference::{Import, ImportWalk, Reference, guid};
 pub use schema::{Message, Schema};
+pub use time::stored_time;

@@ -104,6 +104,21 @@ pub(crate) fn parse(temporal: Temporal, json: Json<'_>) -> Result<i128, DataErro
     Ok(i128::from(seconds) * i128::from(10_i64.pow(digits)) + i128::from(nanos / unit))
 }
 
+/// Returns the number that Avro stores for a decoded date or time. The digits of the fraction show its unit.
+pub fn stored_time(text: &str) -> Option<i64> {
+    let digits = text.trim_end_matches('Z').split_once('.').map_or(0, |(_, fraction)| fraction.len());
+    let digits = match digits {
+        0 => return Some(parse_seconds(Temporal::Date, text)?.0 / SECONDS_PER_DAY),
+        3 | 6 | 9 => digits as u32,
+        _ => return None,
+    };
+    let (seconds, nanos) = parse_usual(Temporal::Timestamp(digits), text.as_bytes())
+        .or_else(|| parse_usual(Temporal::LocalTimestamp(digits), text.as_bytes()))
+        .or_else(|| parse_seconds(Temporal::Time(digits), text))?;
+    let units = i128::from(seconds) * 10_i128.pow(digits) + i128::from(nanos / 10_i32.pow(9 - digits));
+    units.try_into().ok()
+}
+
 /// Parses a timestamp in the form that [`write`] gives it, several times faster than [`parse_seconds`].
 fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
     let text = match temporal {
@@ -167,6 +182,17 @@ mod tests {
     use super::*;
 
     proptest::proptest! {
+        #[test]
+        fn written_time_gives_its_stored_number(number: i64, shift in 0..63, digits in 1..=3_u32) {
+            let times = [Temporal::Time, Temporal::Timestamp, Temporal::LocalTimestamp].map(|kind| kind(3 * digits));
+            for temporal in times.into_iter().chain([Temporal::Date]) {
+                let mut json = Vec::new();
+                if write(temporal, number >> shift, &mut json) {
+                    assert_eq!(stored_time(str::from_utf8(&json).unwrap().trim_matches('"')), Some(number >> shift));
+                }
+            }
+        }
+
         #[test]
         fn both_parsers_agree_on_the_usual_form(
             text in r"([0-9]{4}|0000|[12][09]00)-(02|[01][0-9])-(29|[0-3][0-9])T[0-2][0-9]:[0-6][0-9]:[0-6][0-9](\.[0-9]{1,10})?Z?"

@@ -8,11 +8,12 @@ use std::cmp::Ordering;
 
 use jiff::Timestamp;
 use kr_client::RecordRef;
+use kr_schema::{Format, stored_time};
 
 use super::lex::SyntaxError;
 use super::parse::{Comparison, Constant, Expr, Operand, Step, parse};
 use super::{number, path};
-use crate::schemas::{DecodedRecord, Fields, RecordField};
+use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField};
 
 /// Condition for records.
 #[derive(Clone, Debug)]
@@ -144,7 +145,18 @@ impl Subject<'_> {
     }
 
     fn compare(&self, left: &Operand, comparison: Comparison, right: &Operand) -> bool {
-        self.any_of(left, |left| self.any_of(right, |right| compare(left, comparison, right)))
+        let has_times = self.is_avro(left) || self.is_avro(right);
+        self.any_of(left, |left| self.any_of(right, |right| compare(left, comparison, right, has_times)))
+    }
+
+    /// Returns true if an operand was decoded from Avro, which stores dates and times as numbers.
+    fn is_avro(&self, operand: &Operand) -> bool {
+        let decoded = match operand {
+            Operand::Key | Operand::KeyPath(_) => &self.decoded.key,
+            Operand::Value | Operand::ValuePath(_) => &self.decoded.value,
+            _ => return false,
+        };
+        matches!(decoded.outcome, Outcome::Json { format: Format::Avro, .. })
     }
 
     /// Returns true if a test holds for an operand, or for any header with its name.
@@ -249,7 +261,7 @@ impl<'a> Found<'a> {
     }
 }
 
-fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>) -> bool {
+fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>, has_times: bool) -> bool {
     match comparison {
         Comparison::Contains => holds_in(left, right, |text, part| {
             part.is_empty() || text.windows(part.len()).any(|window| window == part)
@@ -257,7 +269,8 @@ fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>) -> bool 
         Comparison::StartsWith => holds_in(left, right, |text, part| text.starts_with(part)),
         Comparison::EndsWith => holds_in(left, right, |text, part| text.ends_with(part)),
         _ => {
-            let Some(ordering) = ordering(left, right) else { return false };
+            let as_times = || has_times.then(|| time_ordering(left, right)).flatten();
+            let Some(ordering) = ordering(left, right).or_else(as_times) else { return false };
             match comparison {
                 Comparison::Less => ordering == Ordering::Less,
                 Comparison::AtMost => ordering != Ordering::Greater,
@@ -290,6 +303,16 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
             let (mut left_digits, mut right_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
             number::compare(left.number(&mut left_digits)?, right.number(&mut right_digits)?)
         }
+    }
+}
+
+/// Compares a decoded date or time with a number, by the number that is stored for it.
+fn time_ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
+    let stored = |text: &[u8]| stored_time(std::str::from_utf8(text).ok()?).map(Found::Integer);
+    match (left, right) {
+        (Found::Bytes(time), number) => ordering(&stored(time)?, number),
+        (number, Found::Bytes(time)) => ordering(number, &stored(time)?),
+        _ => None,
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kr_client::RecordRef;
-use kr_schema::{JsonStyle, KEY_HEADER, Message, SchemaId, VALUE_HEADER};
+use kr_schema::{Format, JsonStyle, KEY_HEADER, Message, SchemaId, VALUE_HEADER};
 
 /// Field of a record that can have a schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,6 +117,8 @@ pub enum Outcome {
     Json {
         /// Id in its frame, if it has one.
         id: Option<SchemaId>,
+        /// Format of its schema.
+        format: Format,
         /// Protobuf message.
         message: Message,
         /// Spelling of the values.

@@ -241,7 +241,7 @@ impl RecordDecoder {
                     schema.decode_frame(frame, &Message::default(), style, &mut self.decoded[field].json);
                 let message =
                     message.map_err(|error| format!("the data does not match schema {id}: {error}"))?;
-                Ok(Outcome::Json { id: Some(id), message, style })
+                Ok(Outcome::Json { id: Some(id), format: schema.format(), message, style })
             }
             Some(Err(reason)) => Err(reason.clone()),
             None if self.outage.is_some() => {

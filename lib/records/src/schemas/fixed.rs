@@ -141,7 +141,7 @@ impl FixedDecoder {
                 (Some(frame), _) => schema.decode_frame(frame, message, style, json)?,
                 (None, _) => schema.decode(data, message, style, json).map(|()| message.clone())?,
             };
-            Ok(Outcome::Json { id: frame.map(|frame| frame.id), message, style })
+            Ok(Outcome::Json { id: frame.map(|frame| frame.id), format: schema.format(), message, style })
         };
         let outcome = match frame {
             Ok(frame) if self.is_unframed => attempt(None).or_else(|_| attempt(Some(&frame))),

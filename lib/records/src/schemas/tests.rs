@@ -133,3 +133,22 @@ fn schema_is_named_by_file_id_or_subject() {
     }
     assert!("@1".parse::<SchemaName>().is_err());
 }
+
+#[test]
+fn time_compares_with_its_stored_number_and_with_text() {
+    for (avro, name, text) in [
+        ("long", "Timestamp", "1970-01-01T00:00:00.021"),
+        ("long", "MicroTimestamp", "1970-01-01T00:00:00.000021"),
+        ("long", "NanoTime", "00:00:00.000000021"),
+        ("int", "Date", "1970-01-22"),
+    ] {
+        let time = format!(r#"{{"type":"{avro}","connect.name":"io.debezium.time.{name}"}}"#);
+        let mut decoder = decoder(&PAIR.replace("\"long\"", &time));
+        let found = format!("value.n == 21 && value.n > 20 && 22 > value.n && value.n == '{text}'");
+        assert!(holds(&mut decoder, &found, Some(b"\x2a\0")), "{name}");
+        assert!(
+            !holds(&mut decoder, "value.n != 21 || value.n < 21 || value.s < 1", Some(b"\x2a\0")),
+            "{name}"
+        );
+    }
+}
