@@ -1,8 +1,9 @@
 //! Refuses a step that locks out the caller, or the brokers and controllers themselves.
 //!
 //! Nodes need ClusterAction unless they are super users. If they lose it, the controller fences the brokers, and nobody
-//! can add the ACL again. Kafka does not reveal the principals of the nodes, so a loss is refused if it is likely to be
-//! theirs, and gets a warning otherwise.
+//! can add the ACL again. Kafka does not reveal the principals of the nodes, so a loss is refused only on evidence:
+//! an ACL for exactly ClusterAction, a principal with the host of a broker, or no other way to that right. Any other loss
+//! gets a warning.
 
 use kr_client::admin::{AclOperation, ConfigTarget, Permission, ResourceType};
 use kr_client::options::Secret;
@@ -16,9 +17,6 @@ use crate::change::{Change, Intent, NewCredential, Password, Source};
 use crate::error::{Kind, OpsError};
 
 const OVERRIDE: &str = "if this is intended, add --unsafe";
-
-/// Parts of the names that are customary for the principals of nodes.
-const NODE_NAMES: [&str; 4] = ["anonymous", "broker", "controller", "kafka"];
 
 /// Checks the state after the step with this index.
 pub fn check(before: &State, after: &State, intent: &Intent, index: usize, review: &mut Review) {
@@ -89,7 +87,7 @@ fn check_nodes(comparison: &Comparison<'_>, access: &AccessState, review: &mut R
     let is_likely = |lockout: &Lockout| {
         needs_acls
             || lockout.is_explicit
-            || lockout.principal.as_ref().is_some_and(|name| is_node_name(name, access))
+            || lockout.principal.as_ref().is_some_and(|name| names_broker_host(name, access))
     };
     let (likely, possible): (Vec<_>, Vec<_>) = comparison.of_nodes().into_iter().partition(is_likely);
     for lockout in likely {
@@ -104,22 +102,33 @@ fn check_nodes(comparison: &Comparison<'_>, access: &AccessState, review: &mut R
     review.warn(possible.iter().map(|lockout| format!("{lockout}: brokers that log in as such a user stop")));
 }
 
-fn is_node_name(principal: &str, access: &AccessState) -> bool {
-    let principal = principal.to_lowercase();
-    let hosts = access.broker_hosts.iter().map(String::as_str);
-    hosts.chain(NODE_NAMES).any(|name| principal.contains(name))
+/// Returns true for the certificate or Kerberos principal of a broker's host, such as `User:kafka/HOST@REALM`.
+fn names_broker_host(principal: &str, access: &AccessState) -> bool {
+    let mut parts = principal.split(['=', ',', '/', '@']).skip(1);
+    parts.any(|part| access.broker_hosts.iter().any(|host| host.eq_ignore_ascii_case(part)))
 }
 
-/// Returns true if brokers are likely to log in as this SCRAM user.
-fn is_node_user(user: &str, access: &AccessState) -> bool {
+/// Evidence that brokers log in as a SCRAM user.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum NodeLogin {
+    No,
+    /// The user may do everything on the cluster, as administrators and their tools do too.
+    Possible,
+    /// An ACL grants exactly ClusterAction, which only nodes need.
+    Evident,
+}
+
+fn node_login(user: &str, access: &AccessState) -> NodeLogin {
     let principal = format!("User:{user}");
     let own = access.acls.iter().flatten().filter(|acl| acl.principal == principal);
-    let mut allowing =
+    let allowing =
         own.filter(|acl| acl.resource_type == ResourceType::Cluster && acl.permission == Permission::Allow);
-    allowing.any(|acl| {
-        acl.operation == AclOperation::ClusterAction
-            || acl.operation == AclOperation::All && is_node_name(user, access)
-    })
+    let evidence = allowing.map(|acl| match acl.operation {
+        AclOperation::ClusterAction if access.not_enforced.is_none() => NodeLogin::Evident,
+        AclOperation::ClusterAction | AclOperation::All => NodeLogin::Possible,
+        _ => NodeLogin::No,
+    });
+    evidence.max().unwrap_or(NodeLogin::No)
 }
 
 fn is_own(caller: &Caller, user: &str, mechanism: ScramMechanism) -> bool {
@@ -159,7 +168,7 @@ fn check_replaced(credentials: &[NewCredential], source: Source, access: &Access
             (Some(why), Source::Computed) => review.refuse(locks_out_caller(&why), &[OVERRIDE]),
             (None, _) => {}
         }
-        if is_node_user(user, access) {
+        if node_login(user, access) != NodeLogin::No {
             review.warn([format!(
                 "brokers that log in as \"{user}\" are rejected until they have its new password"
             )]);
@@ -172,11 +181,19 @@ fn check_deleted(credentials: &[(String, ScramMechanism)], access: &AccessState,
         let deleted = format!("the {} credential of user \"{user}\" would be deleted", mechanism.name());
         if is_own(&access.caller, user, *mechanism) {
             review.refuse(locks_out_caller(&deleted), &[OVERRIDE]);
-        } else if is_node_user(user, access) {
-            review.refuse(
+            continue;
+        }
+        match node_login(user, access) {
+            NodeLogin::Evident => review.refuse(
                 format!("this would lock out brokers that log in as a user with ClusterAction: {deleted}"),
                 &["if no node uses this credential, add --unsafe"],
-            );
+            ),
+            NodeLogin::Possible => {
+                review.warn([format!(
+                    "user \"{user}\" has ClusterAction: if brokers log in as this user, they stop"
+                )]);
+            }
+            NodeLogin::No => {}
         }
     }
 }

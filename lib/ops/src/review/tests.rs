@@ -367,17 +367,39 @@ fn right_that_a_later_step_needs_must_not_be_lost() {
 }
 
 #[test]
-fn loss_of_cluster_action_is_refused_if_it_is_likely_that_of_a_node() {
-    let without = |entry: &str| replaced(&secured(&format!("{OPS}, {entry}"), Some("User:ops"), ALTER), OPS);
-    for entry in [
-        "{principal: n1, allow: cluster-action, cluster: true}",
-        "{principal: kafka-1, allow: all, cluster: true}",
-    ] {
-        assert!(refusal(&without(entry)).unwrap().contains("lock out brokers"), "{entry}");
+fn loss_of_cluster_action_is_refused_only_on_evidence_of_a_node() {
+    let without = |principal: &str, operation: &str| {
+        let entry = format!("{{principal: '{principal}', allow: {operation}, cluster: true}}");
+        let mut state = secured(&format!("{OPS}, {entry}"), Some("User:ops"), ALTER);
+        state.access.broker_hosts = vec!["kafka".to_owned()];
+        replaced(&state, OPS)
+    };
+    for (principal, operation) in [("n1", "cluster-action"), ("CN=kafka,O=x", "all"), ("svc/kafka@X", "all")]
+    {
+        assert!(refusal(&without(principal, operation)).unwrap().contains("lock out brokers"), "{principal}");
     }
-    let person = without("{principal: alice, allow: all, cluster: true}");
-    assert_eq!(refusal(&person), None);
-    assert!(warnings(&person)[1].starts_with("User:alice would lose cluster-action on the cluster"));
+    for principal in ["alice", "kafka-ui", "CN=kafka-connect", "mortgage-broker"] {
+        let review = without(principal, "all");
+        assert_eq!(refusal(&review), None);
+        assert!(warnings(&review)[1].starts_with(&format!("User:{principal} would lose cluster-action")));
+    }
+}
+
+#[test]
+fn deletion_of_a_user_is_refused_only_if_an_enforced_acl_grants_cluster_action() {
+    for (operation, not_enforced, is_refused) in [
+        ("cluster-action", None, true),
+        ("cluster-action", Some("no authorizer"), false),
+        ("all", None, false),
+    ] {
+        let mut state =
+            secured(&format!("{{principal: kafka-ui, allow: {operation}, cluster: true}}"), None, ALTER);
+        state.access.not_enforced = not_enforced;
+        let review =
+            of(&state, [Change::DeleteCredentials(vec![("kafka-ui".to_owned(), ScramMechanism::Sha256)])]);
+        let is_warned = warnings(&review).iter().any(|warning| warning.contains("has ClusterAction"));
+        assert_eq!((refusal(&review).is_some(), is_warned), (is_refused, !is_refused), "{operation}");
+    }
 }
 
 #[test]
