@@ -117,7 +117,7 @@ pub fn require_complete(loaded: &Loaded, context: &mut Context) -> Result<(), Cl
 }
 
 /// Like [`load`], for a comparison with a cluster: keeps only the selected sections, of which there must be one. The
-/// files must belong to one cluster. To prune, they must also be complete and have a scope.
+/// files must belong to one cluster. To prune, they must also have a scope.
 pub fn load_sections(
     paths: &[impl AsRef<Path>],
     is_selected: impl Fn(Section) -> bool,
@@ -127,9 +127,6 @@ pub fn load_sections(
     let mut loaded = read(paths, context)?;
     if let Some(error) = loaded.mixed_clusters() {
         return Err(file_error(error));
-    }
-    if prunes {
-        require_complete(&loaded, context)?;
     }
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);

@@ -248,6 +248,17 @@ fn incomplete_files_and_broken_exceptions_delete_nothing() {
 }
 
 #[test]
+fn prune_without_deletions_skips_unknown_files() {
+    let user = User::with_cluster_file("[{name: other}]", &[]);
+    let scope = user.file("prod/scope.yaml", "scope: {topics: app.*}\ntopics: [{name: app.orders}]");
+    user.file("prod/tls.yaml", "apiVersion: cert-manager.io/v1\nkind: Certificate");
+    user.file("prod/new.yaml.template", "");
+    let applied = user.kr(&["apply", &scope.replace("/scope.yaml", ""), "--prune", "--yes"]);
+    assert!(applied.status.success() && text(&applied.stderr).contains("tls.yaml"), "{applied:?}");
+    assert_eq!(user.done(&["topic", "list", "-o", "name"]), "app.orders\nother\n");
+}
+
+#[test]
 fn export_does_not_prune_the_internal_topics_of_applications() {
     let user = User::with_cluster_file("[{name: orders}, {name: connect-offsets}]", &[]);
     let export = user.kr(&["export"]);

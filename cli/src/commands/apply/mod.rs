@@ -25,7 +25,7 @@ use kr_ops::review::{check_password, read};
 use kr_text::size::parse_bytes;
 
 use crate::change::Reviewed;
-use crate::cluster_files::{SectionArgs, load_sections, passwords};
+use crate::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
 use crate::reassignment;
@@ -195,6 +195,9 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     let (cluster, failures) = read_to_compare(&client, wanted, args.prune).await;
     let options = PlanOptions { prune: args.prune, reset_passwords: args.reset_passwords };
     let plan = kr_ops::manifest::plan::plan(wanted, &cluster, options);
+    if args.prune && plan.has_undeclared {
+        require_complete(&loaded, context)?;
+    }
     let impossible = mistakes::impossible(&plan);
     if failures.is_empty() && impossible.is_empty() {
         note_omissions(&plan, context);

@@ -36,7 +36,7 @@ pub(super) async fn compare(
         failures.extend(hidden_in_scope(&client, &loaded.manifest).await);
     }
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
-    if !plan.unpruned.is_empty() {
+    if plan.has_undeclared {
         require_complete(&loaded, context)?;
     }
     note_omissions(&plan, context);

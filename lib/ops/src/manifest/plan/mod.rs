@@ -49,6 +49,8 @@ pub struct ChangePlan {
     pub changes: Vec<Change>,
     /// Deletions that were not requested.
     pub unpruned: Vec<Change>,
+    /// True if the scope has objects that the manifest lacks, whether or not they are pruned.
+    pub has_undeclared: bool,
     /// Changes that cannot be made.
     pub impossible: Vec<Impossible>,
     /// Number of users whose password is declared, but neither known nor set.
@@ -102,8 +104,11 @@ impl Planner<'_> {
 
     /// Adds a deletion if its object is in the scope.
     fn prune(&mut self, change: Change) {
+        if !self.scope.may_prune(&change.object()) {
+            return;
+        }
+        self.plan.has_undeclared = true;
         match &change {
-            _ if !self.scope.may_prune(&change.object()) => {}
             _ if !self.options.prune => self.plan.unpruned.push(change),
             Change::DeleteTopic { topic: Topic { configs: None, .. }, .. } => {
                 self.refuse(change, "its configs are unknown", "exclude it under scope.except");
