@@ -212,6 +212,24 @@ fn register_uploads_only_files_below_the_offered_directories() {
 }
 
 #[test]
+fn register_finds_proto_imports_from_the_root_of_the_project() {
+    let project = Project::new();
+    project.write("proto/common/money.proto", "syntax = \"proto3\"; message Money {}");
+    project.write("proto/common/secret.txt", "syntax = \"proto3\"; message Money {}");
+    for (import, is_allowed) in [("common/secret.txt", false), ("common/money.proto", true)] {
+        let order = format!("syntax = \"proto3\"; import \"{import}\"; message Order {{ Money total = 1; }}");
+        project.write("proto/orders/order.proto", order);
+        let ran = project.run("schema register s ~/proto/orders/order.proto");
+        assert_eq!(
+            (ran.code == 0, ran.stderr.contains("is not below")),
+            (is_allowed, !is_allowed),
+            "{}",
+            ran.page()
+        );
+    }
+}
+
+#[test]
 fn schema_can_be_a_file_in_show_and_standard_input_in_check() {
     let project = Project::new();
     project.write("order.avsc", order(ID));

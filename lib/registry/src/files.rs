@@ -4,10 +4,10 @@
 //! names a type, so the `.avsc` files of these directories are searched for its definition.
 //!
 //! A schema may come from a stranger, and name any file. So imports that will be uploaded must be in a directory that the
-//! user has offered.
+//! user has offered, or be `.proto` files of the same project.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use kr_schema::limits::MAX_SCHEMA_BYTES;
@@ -139,7 +139,8 @@ impl Loader<'_> {
                 Format::Protobuf | Format::Json => self.find_path(&name, &files),
             };
             let Some(file) = found else { return Err(invalid(SchemaError::MissingImport(name))) };
-            if !self.may_import(&file, path) {
+            let is_of_project = format == Format::Protobuf && is_proto_import(&name, &file);
+            if !is_of_project && !self.may_import(&file, path) {
                 return Err(FileError::NotOffered { name, path: file.canonicalize().unwrap_or(file) });
             }
             imports.push(Import { name, text: kr_text::file::read(&file).map_err(unreadable(&file))? });
@@ -242,6 +243,12 @@ impl Definition {
         };
         Some(Self { rank, json: json.to_string() })
     }
+}
+
+/// Returns true if an import names a `.proto` file from the root of a project: without `..`, and not through a link.
+fn is_proto_import(name: &str, file: &Path) -> bool {
+    Path::new(name).components().all(|part| matches!(part, Component::Normal(_)))
+        && file.canonicalize().is_ok_and(|file| file.ends_with(name) && extension(&file) == "proto")
 }
 
 fn directory_of(file: &Path) -> &Path {
