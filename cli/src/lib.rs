@@ -131,7 +131,7 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
         .and_then(|runtime| {
             let _said = tracing::subscriber::set_default(listener(verbosity));
             let outcome = runtime.block_on(async {
-                commands::dev::refuse_unused_options(&args::innermost(matches).0, &context.global)?;
+                commands::dev::warn_of_unused_options(&args::innermost(matches).0, &mut context);
                 if let Some(interval) = watch_option::interval(matches) {
                     return watch::run(matches, interval, &mut context).await;
                 }

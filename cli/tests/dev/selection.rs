@@ -24,11 +24,6 @@ fn global_options_select_a_local_cluster_or_are_refused() {
         ("dev pause 1 --name dev -c other", "but -c selects \"other\""),
         ("dev pause 1 --name dev -c prod", "does not belong to a cluster"),
         ("dev up -d -c prod", "does not belong to a cluster"),
-        ("dev pause 1 -X client.id=x", "-X has no effect"),
-        ("dev down --all -c other", "-c has no effect"),
-        ("dev run -c other -- true", "-c has no effect"),
-        ("dev list -c other", "-c has no effect"),
-        ("dev env --timeout 1s", "--timeout has no effect"),
         ("dev pause 1 --dry-run", "--dry-run"),
     ] {
         let (code, message) = user.fails(&line.split(' ').collect::<Vec<_>>());
@@ -37,6 +32,25 @@ fn global_options_select_a_local_cluster_or_are_refused() {
     user.done(&["-b", &other, "dev", "pause", "1"]);
     let state = |name| user.item(&["dev", "status", "--name", name])["nodes"][0]["state"].clone();
     assert_eq!([state("dev"), state("other")], ["running", "paused"]);
+}
+
+#[test]
+fn global_option_without_an_effect_gets_a_warning() {
+    let user = User::new();
+    up(&user, "dev");
+    for line in [
+        "-X client.id=x dev status",
+        "--command-config /dev/null dev status",
+        "-c dev dev run -n 1 -- true",
+        "-c dev dev list",
+        "--timeout 30s dev env",
+        "-c dev dev down --all",
+    ] {
+        let words = super::words(line);
+        let output = user.kr(&words);
+        let warning = format!("warning: {} has no effect here", words[0]);
+        assert!(output.status.success() && text(&output.stderr).contains(&warning), "{line}: {output:?}");
+    }
 }
 
 #[test]

@@ -174,6 +174,4 @@ fn help_of_dev_lists_no_option_that_it_refuses() {
             assert_eq!(is_listed, !refused.contains(&name), "kr {} --{name}", leaf.path);
         }
     }
-    let ran = super::kr(&["dev", "status", "--command-config", "/dev/null"]);
-    assert!(ran.code == 2 && ran.stderr.contains("--command-config has no effect here"), "{}", ran.stderr);
 }

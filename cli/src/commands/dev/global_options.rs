@@ -1,11 +1,10 @@
-//! Global options that cannot affect a verb of `kr dev`: help omits them, and the verb refuses them.
+//! Global options that cannot affect a verb of `kr dev`: help omits them, and the verb warns of them.
 //!
 //! The verbs talk to the process of a local cluster, not to brokers, so client properties have nothing to apply to.
 
-use crate::args::GlobalArgs;
-use crate::error::CliError;
+use crate::context::Context;
 
-/// Options that a verb does not accept for the same reason.
+/// Options that a verb cannot use for the same reason.
 pub struct UnusedOptions {
     /// Long names of the options.
     pub names: &'static [&'static str],
@@ -48,20 +47,21 @@ pub fn unused_options(path: &str) -> Vec<UnusedOptions> {
     options
 }
 
-/// Returns a usage error for the first global option that cannot affect a command.
-pub fn refuse_unused_options(path: &str, global: &GlobalArgs) -> Result<(), CliError> {
-    unused_options(path).iter().try_for_each(|unused| refuse(unused, global))
+/// Warns of each global option that cannot affect a command. Scripts pass the same options to all commands.
+pub fn warn_of_unused_options(path: &str, context: &mut Context) {
+    unused_options(path).iter().for_each(|unused| warn(unused, context));
 }
 
-/// Returns a usage error if an option selects one cluster, although `--all` selects all of them.
-pub(super) fn refuse_selection_with_all(global: &GlobalArgs) -> Result<(), CliError> {
-    refuse(
+/// Warns if an option selects one cluster, although `--all` selects all of them.
+pub(super) fn warn_of_selection_with_all(context: &mut Context) {
+    warn(
         &UnusedOptions { names: SELECTION, reason: "--all selects all local clusters", hint: None },
-        global,
-    )
+        context,
+    );
 }
 
-fn refuse(unused: &UnusedOptions, global: &GlobalArgs) -> Result<(), CliError> {
+fn warn(unused: &UnusedOptions, context: &mut Context) {
+    let global = &context.global;
     let given = [
         ("property", "-X", !global.properties.is_empty()),
         ("command-config", "--command-config", global.command_config.is_some()),
@@ -75,8 +75,10 @@ fn refuse(unused: &UnusedOptions, global: &GlobalArgs) -> Result<(), CliError> {
         ("context", "-c", global.context.is_some()),
         ("timeout", "--timeout", global.timeout.is_some()),
     ];
-    let found = given.iter().find(|(name, _, is_set)| *is_set && unused.names.contains(name));
-    let Some((_, flag, _)) = found else { return Ok(()) };
-    let error = CliError::usage(format!("{flag} has no effect here: {}", unused.reason));
-    Err(unused.hint.into_iter().fold(error, CliError::hint))
+    for (name, flag, _) in given.iter().filter(|(name, _, is_set)| *is_set && unused.names.contains(name)) {
+        context.warn(&format!("warning: {flag} has no effect here: {}", unused.reason));
+        if let Some(hint) = unused.hint.filter(|_| *name == "property") {
+            context.warn(&format!("hint: {hint}"));
+        }
+    }
 }

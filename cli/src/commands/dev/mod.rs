@@ -55,7 +55,7 @@ use crate::dev_clusters::ClusterFromMetadata;
 use clusters::NameArgs;
 use process::{FaultArgs, NodesArgs};
 
-pub use global_options::{refuse_unused_options, unused_options};
+pub use global_options::{unused_options, warn_of_unused_options};
 
 /// Verbs of `kr dev`.
 #[derive(Debug, Subcommand)]
@@ -172,7 +172,7 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
 /// Runs a verb of `kr dev`.
 pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, CliError> {
     if matches!(&command, DevCommand::Down(args) if args.all) {
-        global_options::refuse_selection_with_all(&context.global)?;
+        global_options::warn_of_selection_with_all(context);
     }
     match command {
         DevCommand::Up(mut args) => {
