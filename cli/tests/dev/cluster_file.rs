@@ -260,11 +260,15 @@ fn prune_without_deletions_skips_unknown_files() {
 
 #[test]
 fn export_does_not_prune_the_internal_topics_of_applications() {
-    let user = User::with_cluster_file("[{name: orders}, {name: connect-offsets}]", &[]);
+    let user = User::with_cluster_file(
+        "[{name: news-changelog}, {name: connect-offsets}, {name: connect-status}]",
+        &[],
+    );
     let export = user.kr(&["export"]);
     assert!(
         text(&export.stderr).contains("connect-offsets") && !text(&export.stdout).contains("name: connect")
     );
+    assert!(text(&export.stdout).contains("name: news-changelog"), "no Streams application has run");
     user.done(&["topic", "create", "app-counts-changelog"]);
     let applied = user.kr(&["apply", &user.file("export.yaml", &text(&export.stdout)), "--prune", "--yes"]);
     assert_eq!((text(&applied.stdout), text(&applied.stderr)), ("no changes\n".to_owned(), String::new()));

@@ -2,6 +2,8 @@
 //!
 //! A section that is incomplete gets no scope, so that applying the file never prunes what its author could not see.
 
+use std::collections::BTreeSet;
+
 use kr_client::Client;
 use kr_client::admin::Listing;
 use kr_text::count::counted;
@@ -10,6 +12,7 @@ use crate::cluster_state::ClusterRead;
 use crate::manifest::config_value::is_throttle;
 use crate::manifest::{Manifest, Object, Scope, Section};
 use crate::report::Failure;
+use crate::topic::internal::{STREAMS, application_of, has_evidence_of_application};
 
 /// Content of a cluster for a file.
 #[derive(Debug)]
@@ -27,13 +30,16 @@ pub struct Export {
 /// Reads the objects in a scope.
 pub async fn read(client: &Client, scope: Scope) -> Export {
     let sections: Vec<Section> = scope.included.keys().copied().collect();
-    let needs_configs = |name: &str| scope.may_prune(&Object::Topic(name.to_owned()));
+    let lookalikes = lookalikes(client, &scope).await;
+    let is_exported = |object: &Object| scope.may_prune(object) || lookalikes.contains(object);
+    let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, failures, unsupported } =
         ClusterRead::of(client, &sections, needs_configs).await;
-    let is_excepted = |topic: &Object| scope.includes(topic) && !scope.contains(topic);
+    let is_excepted =
+        |topic: &Object| scope.includes(topic) && !scope.contains(topic) && !lookalikes.contains(topic);
     let excepted_topics: Vec<String> =
         content.objects(Section::Topics).into_iter().filter(is_excepted).map(|topic| topic.name()).collect();
-    content.retain(|object| scope.may_prune(object));
+    content.retain(is_exported);
     content.scope = scope;
     let mut comments = Vec::new();
     for (section, failure) in
@@ -73,4 +79,22 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         excepted_topics,
         failures: failures.into_iter().map(|(_, failure)| failure).collect(),
     }
+}
+
+/// Returns the excepted topics that only have the names of internal ones. They are exported, but never pruned.
+async fn lookalikes(client: &Client, scope: &Scope) -> BTreeSet<Object> {
+    if !scope.excepted.contains_key(&Section::Topics) {
+        return BTreeSet::new();
+    }
+    // The export lists the topics again, and reports a failure then.
+    let listed = client.list_topics().await.unwrap_or_default().into_iter().map(|topic| topic.name);
+    let topics: Vec<String> = listed.filter(|name| application_of(name).is_some()).collect();
+    let mut groups = Vec::new();
+    if topics.iter().any(|name| application_of(name) == Some(STREAMS)) {
+        groups.extend(client.list_groups().await.unwrap_or_default().0.into_iter().map(|group| group.id));
+        // Hidden groups leave no gap: their topics are exported.
+        client.take_hidden();
+    }
+    let unproven = topics.iter().filter(|name| !has_evidence_of_application(name, &topics, &groups));
+    unproven.cloned().map(Object::Topic).filter(|topic| scope.includes(topic)).collect()
 }

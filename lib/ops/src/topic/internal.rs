@@ -46,6 +46,24 @@ pub fn application_of(topic: &str) -> Option<&'static str> {
     APPLICATION_TOPICS.iter().find(|(_, patterns)| matches(patterns)).map(|(application, _)| *application)
 }
 
+/// Returns true if the cluster shows that the application of a topic has run. Users choose names such as
+/// `product-changelog` too.
+pub fn has_evidence_of_application(topic: &str, topics: &[String], groups: &[String]) -> bool {
+    const GENERATED: [&str; 5] = ["*KSTREAM-*", "*KTABLE-*", "*.internal", "strimzi.*", "_confluent*"];
+    let has_group =
+        || groups.iter().any(|id| topic.strip_prefix(id).is_some_and(|rest| rest.starts_with('-')));
+    // Connect and MirrorMaker have topics of several kinds.
+    let kind = |name: &str| name.rsplit(['-', '_', '.']).next().map(str::to_owned);
+    match application_of(topic) {
+        None => false,
+        Some(_) if GENERATED.iter().any(|pattern| wildcard::matches(pattern, topic)) => true,
+        Some(STREAMS) => has_group(),
+        application => {
+            topics.iter().any(|other| application_of(other) == application && kind(other) != kind(topic))
+        }
+    }
+}
+
 /// Returns the patterns of all applications.
 pub fn application_patterns() -> impl Iterator<Item = &'static str> {
     APPLICATION_TOPICS.into_iter().flat_map(|(_, patterns)| patterns.iter().copied())
@@ -53,7 +71,7 @@ pub fn application_patterns() -> impl Iterator<Item = &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use super::application_of;
+    use super::*;
 
     #[test]
     fn applications_are_recognized_by_the_names_of_their_topics() {
@@ -75,5 +93,16 @@ mod tests {
         for topic in ["orders", "changelog", "connection-status", "billing.internal", "order-status"] {
             assert_eq!(application_of(topic), None, "{topic}");
         }
+    }
+
+    #[test]
+    fn common_name_alone_is_no_evidence_of_an_application() {
+        let of_users = ["product-changelog", "shopping-changelog", "heartbeats", "device.heartbeats"];
+        let internal =
+            ["shop-counts-changelog", "a-KSTREAM-MAP-04-repartition", "connect-offsets", "connect-status"];
+        let topics: Vec<String> = of_users.into_iter().chain(internal).map(str::to_owned).collect();
+        let found =
+            topics.iter().filter(|topic| has_evidence_of_application(topic, &topics, &["shop".to_owned()]));
+        assert_eq!(found.collect::<Vec<_>>(), internal);
     }
 }
