@@ -269,7 +269,7 @@ fn hidden_topic_of_a_plan_is_not_called_missing() {
 }
 
 #[test]
-fn diff_fails_only_if_its_scope_has_hidden_topics() {
+fn diff_warns_if_its_scope_may_have_hidden_topics() {
     let cluster = cluster(Rights { describes_topic: |name| name.starts_with("orders"), ..ALL });
     let directory = tempfile::tempdir().unwrap();
     let diff = |scope: &str| {
@@ -278,10 +278,9 @@ fn diff_fails_only_if_its_scope_has_hidden_topics() {
             .unwrap();
         kr_on(&cluster, &["diff", file.to_str().unwrap()])
     };
-    for scope in ["*", "billing.*"] {
+    for scope in ["*", "billing.*", "orders*"] {
         let ran = diff(scope);
-        assert_eq!((ran.code, ran.stdout.as_str()), (5, ""), "{}", ran.page());
+        assert_eq!((ran.code, ran.stdout.as_str()), (0, "no differences in the parts that could be read\n"));
+        assert!(ran.stderr.starts_with("warning: "), "{}", ran.page());
     }
-    let ran = diff("orders*");
-    assert_eq!((ran.code, ran.stdout.as_str()), (0, "no differences in the parts that could be read\n"));
 }

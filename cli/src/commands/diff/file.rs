@@ -3,8 +3,8 @@
 
 use kr_ops::apply::{mistakes, note_omissions};
 use kr_ops::cluster_state::read_to_compare;
+use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
-use kr_ops::diff::{ClusterDifference, hidden_in_scope};
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, plan};
 use kr_ops::observer::warn_each;
 
@@ -31,10 +31,7 @@ pub(super) async fn compare(
     };
     let loaded = load_sections(paths, is_read, false, context)?;
     let client = context.client_to_change().await?;
-    let (cluster, mut failures) = read_to_compare(&client, &loaded.manifest, false).await;
-    if is_selected("topics") {
-        failures.extend(hidden_in_scope(&client, &loaded.manifest).await);
-    }
+    let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
     if plan.has_undeclared {
         require_complete(&loaded, context)?;

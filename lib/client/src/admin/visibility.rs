@@ -166,30 +166,6 @@ impl Client {
         })
     }
 
-    /// Like [`Client::hidden`] for the topics that `contains` selects, but reports only a denial that proves a gap among
-    /// them. `patterns` cover these topics; `*` stands for any text.
-    pub fn hidden_among<'a>(
-        &'a self,
-        patterns: &'a [&'a str],
-        contains: &'a (dyn Fn(&str) -> bool + Sync),
-    ) -> BoxFuture<'a, Option<Hidden>> {
-        Box::pin(async move {
-            let hidden = self.hidden(Listing::Topics).await?;
-            let filter = AclFilter { resource_type: Some(ResourceType::Topic), ..AclFilter::default() };
-            let acls = self.request_acls(&filter).await.unwrap_or_default();
-            let mut probes = probes(ResourceType::Topic, &acls);
-            probes.extend(patterns.iter().map(|pattern| Probe {
-                name: pattern.replace('*', PROBE_NAME),
-                detail: format!(", including those that match \"{pattern}\""),
-            }));
-            probes.retain(|probe| contains(&probe.name) && self.view().topic(&probe.name).is_none());
-            let Ok(denied) = self.first_denied(ResourceType::Topic, &probes).await else {
-                return Some(hidden);
-            };
-            Some(Gap::missing("Describe on all topics", &denied?.detail).of_listing(Listing::Topics))
-        })
-    }
-
     /// Returns the reason to doubt all data that brokers report, if the last [`Client::catch_up`] found no broker that is up
     /// to date. Sends no request.
     pub fn outdated(&self) -> Option<Hidden> {

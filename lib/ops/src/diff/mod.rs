@@ -16,9 +16,8 @@ use self::compared_cluster::{
 };
 use crate::cluster::unconfirmed::outdated;
 use crate::cluster_state::is_unsupported;
-use crate::manifest::{self, Manifest, Object};
 use crate::observer::Observer;
-use crate::report::{Failure, Report, hidden_failure};
+use crate::report::{Failure, Report};
 
 /// A difference.
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -103,21 +102,6 @@ pub async fn compare_clusters(
         }
     }
     report
-}
-
-/// Returns a failure if the scope of cluster files contains topics that this user may not describe. The cluster may have
-/// some of them although the files do not.
-pub async fn hidden_in_scope(client: &Client, wanted: &Manifest) -> Option<Failure> {
-    let selectors =
-        wanted.scope.included.get(&manifest::Section::Topics).filter(|_| wanted.topics.is_some())?;
-    let patterns: Vec<&str> =
-        selectors.iter().flat_map(|selector| selector.0.values()).map(String::as_str).collect();
-    let contains = |name: &str| {
-        let is_declared = wanted.topics.as_ref().is_some_and(|topics| topics.contains_key(name));
-        !is_declared && wanted.scope.may_prune(&Object::Topic(name.to_owned()))
-    };
-    let failure = hidden_failure(&client.hidden_among(&patterns, &contains).await?);
-    Some(failure.hint("limit the scope of the files to the topics that this user may describe"))
 }
 
 /// Removes the objects that the other cluster did not list but may have.
