@@ -1,4 +1,6 @@
 //! Enumerations whose values have names.
+//!
+//! Callers map `ALL` as an array. The crate `strum` offers only a slice, and each enum would need its own `name` function.
 
 /// Declares an enumeration with the name of each value, a list of all values, and a function that returns the name.
 #[macro_export]

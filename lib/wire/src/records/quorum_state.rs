@@ -10,7 +10,7 @@
 //! Keys may occur in any order. A missing, unknown or duplicate key is an error. The crate `raft` decides when the file
 //! is written.
 
-use std::fmt::Write as _;
+use serde::{Deserialize, Serialize};
 
 use crate::ids::{DirectoryId, LeaderEpoch, NodeId, parse_uuid_text};
 
@@ -45,24 +45,9 @@ pub enum QuorumStateVersion {
 /// Reason why a `quorum-state` file cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumStateError {
-    /// The file is not JSON in the expected form.
-    #[error("quorum state is malformed at byte {at}: {expected} expected")]
-    Malformed {
-        /// Position in the file.
-        at: usize,
-        /// Description of the expected content.
-        expected: &'static str,
-    },
-    /// A key is missing, duplicate, or not allowed in the version.
-    #[error("key \"{key}\" of quorum state version {version} is {wrong}")]
-    Key {
-        /// Name of the key.
-        key: String,
-        /// `data_version` of the file.
-        version: i64,
-        /// Description of the problem.
-        wrong: &'static str,
-    },
+    /// The file is not JSON with the keys of its version.
+    #[error("quorum state is malformed: {0}")]
+    Malformed(String),
     /// The version is neither 0 nor 1.
     #[error("quorum state version {0} is not supported")]
     Version(i64),
@@ -76,28 +61,68 @@ pub enum QuorumStateError {
     },
 }
 
+#[derive(Deserialize)]
+struct Versioned {
+    data_version: i64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct FileV0 {
+    cluster_id: String,
+    leader_id: i32,
+    leader_epoch: i32,
+    voted_id: i32,
+    applied_offset: i64,
+    // The value may be null, but the key is required.
+    #[serde(deserialize_with = "Option::deserialize")]
+    current_voters: Option<Vec<StaticVoter>>,
+    #[serde(rename = "data_version")]
+    data_version: i64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct StaticVoter {
+    voter_id: i32,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct FileV1 {
+    leader_id: i32,
+    leader_epoch: i32,
+    voted_id: i32,
+    voted_directory_id: String,
+    #[serde(rename = "data_version")]
+    data_version: i64,
+}
+
 impl QuorumState {
     /// Encodes the file like Kafka, without a line break at the end.
     pub fn to_json(&self) -> String {
-        let leader = NodeId::to_wire(self.leader_id);
-        let voted = NodeId::to_wire(self.voted_id);
-        let epoch = self.leader_epoch;
-        match &self.version {
-            QuorumStateVersion::V0 { current_voters } => {
-                let voters = voters_json(current_voters.as_deref());
-                format!(
-                    "{{\"clusterId\":\"\",\"leaderId\":{leader},\"leaderEpoch\":{epoch},\"votedId\":{voted},\
-                     \"appliedOffset\":0,\"currentVoters\":{voters},\"data_version\":0}}"
-                )
-            }
-            QuorumStateVersion::V1 { voted_directory_id } => {
-                let directory = voted_directory_id.unwrap_or(DirectoryId::MIGRATING);
-                format!(
-                    "{{\"leaderId\":{leader},\"leaderEpoch\":{epoch},\"votedId\":{voted},\
-                     \"votedDirectoryId\":\"{directory}\",\"data_version\":1}}"
-                )
-            }
-        }
+        let (leader_id, voted_id) = (NodeId::to_wire(self.leader_id), NodeId::to_wire(self.voted_id));
+        let leader_epoch = self.leader_epoch.0;
+        let voter = |id: &NodeId| StaticVoter { voter_id: id.0 };
+        let json = match &self.version {
+            QuorumStateVersion::V0 { current_voters } => serde_json::to_string(&FileV0 {
+                cluster_id: String::new(),
+                leader_id,
+                leader_epoch,
+                voted_id,
+                applied_offset: 0,
+                current_voters: current_voters.as_ref().map(|voters| voters.iter().map(voter).collect()),
+                data_version: 0,
+            }),
+            QuorumStateVersion::V1 { voted_directory_id } => serde_json::to_string(&FileV1 {
+                leader_id,
+                leader_epoch,
+                voted_id,
+                voted_directory_id: voted_directory_id.unwrap_or(DirectoryId::MIGRATING).to_string(),
+                data_version: 1,
+            }),
+        };
+        json.expect("numbers and strings are valid JSON")
     }
 
     /// Decodes the file.
@@ -106,249 +131,42 @@ impl QuorumState {
     /// Fails with a [`QuorumStateError`]. A file that cannot be read must not be replaced, because the vote would be
     /// lost.
     pub fn parse(text: &str) -> Result<Self, QuorumStateError> {
-        let mut fields = Fields::parse(text)?;
-        let version = fields.take_number("data_version", i64::MIN, i64::MAX)?;
-        fields.version = version;
-        let leader_id = fields.take_node("leaderId")?;
-        let leader_epoch = LeaderEpoch(fields.take_int("leaderEpoch", 0)?);
-        let voted_id = fields.take_node("votedId")?;
-        let version = match version {
+        let malformed = |error: serde_json::Error| QuorumStateError::Malformed(error.to_string());
+        let Versioned { data_version } = serde_json::from_str(text).map_err(malformed)?;
+        let (leader_id, leader_epoch, voted_id, version) = match data_version {
             0 => {
-                fields.take_text("clusterId")?;
-                fields.take_number("appliedOffset", i64::MIN, i64::MAX)?;
-                QuorumStateVersion::V0 { current_voters: fields.take_voters("currentVoters")? }
+                let file: FileV0 = serde_json::from_str(text).map_err(malformed)?;
+                let id = |voter: &StaticVoter| at_least(0, "voterId", voter.voter_id).map(NodeId);
+                let current_voters =
+                    file.current_voters.map(|all| all.iter().map(id).collect()).transpose()?;
+                (file.leader_id, file.leader_epoch, file.voted_id, QuorumStateVersion::V0 { current_voters })
             }
-            1 => QuorumStateVersion::V1 { voted_directory_id: fields.take_directory("votedDirectoryId")? },
+            1 => {
+                let file: FileV1 = serde_json::from_str(text).map_err(malformed)?;
+                let value = file.voted_directory_id;
+                let id = parse_uuid_text(&value)
+                    .ok_or(QuorumStateError::Value { key: "votedDirectoryId", value })?;
+                let voted_directory_id = Some(DirectoryId(id)).filter(|id| *id != DirectoryId::MIGRATING);
+                (
+                    file.leader_id,
+                    file.leader_epoch,
+                    file.voted_id,
+                    QuorumStateVersion::V1 { voted_directory_id },
+                )
+            }
             other => return Err(QuorumStateError::Version(other)),
         };
-        fields.finish()?;
-        Ok(Self { leader_id, leader_epoch, voted_id, version })
+        Ok(Self {
+            leader_id: NodeId::from_wire(at_least(-1, "leaderId", leader_id)?),
+            leader_epoch: LeaderEpoch(at_least(0, "leaderEpoch", leader_epoch)?),
+            voted_id: NodeId::from_wire(at_least(-1, "votedId", voted_id)?),
+            version,
+        })
     }
 }
 
-fn voters_json(voters: Option<&[NodeId]>) -> String {
-    let Some(voters) = voters else { return "null".to_owned() };
-    let mut json = String::from("[");
-    for (index, voter) in voters.iter().enumerate() {
-        let comma = if index > 0 { "," } else { "" };
-        write!(json, "{comma}{{\"voterId\":{voter}}}").expect("writing to a string cannot fail");
-    }
-    json.push(']');
-    json
-}
-
-/// Value in the file. Other kinds of values do not occur.
-#[derive(Clone, Debug, PartialEq)]
-enum Value {
-    Null,
-    Number(i64),
-    Text(String),
-    Voters(Vec<NodeId>),
-}
-
-/// Keys and values that have not been processed yet.
-struct Fields {
-    left: Vec<(String, Value)>,
-    version: i64,
-}
-
-impl Fields {
-    fn parse(text: &str) -> Result<Self, QuorumStateError> {
-        let mut json = Json { text, at: 0 };
-        let mut left: Vec<(String, Value)> = Vec::new();
-        json.object(|json, key| {
-            if left.iter().any(|(seen, _)| *seen == key) {
-                return Err(QuorumStateError::Key { key, version: -1, wrong: "given twice" });
-            }
-            let value = json.value()?;
-            left.push((key, value));
-            Ok(())
-        })?;
-        json.end()?;
-        Ok(Self { left, version: -1 })
-    }
-
-    fn take(&mut self, key: &'static str) -> Result<Value, QuorumStateError> {
-        match self.left.iter().position(|(found, _)| found == key) {
-            Some(index) => Ok(self.left.swap_remove(index).1),
-            None => Err(self.key_error(key, "missing")),
-        }
-    }
-
-    fn take_number(&mut self, key: &'static str, min: i64, max: i64) -> Result<i64, QuorumStateError> {
-        match self.take(key)? {
-            Value::Number(number) if (min..=max).contains(&number) => Ok(number),
-            other => Err(value_error(key, &other)),
-        }
-    }
-
-    fn take_int(&mut self, key: &'static str, min: i32) -> Result<i32, QuorumStateError> {
-        let number = self.take_number(key, min.into(), i32::MAX.into())?;
-        i32::try_from(number).map_err(|_| value_error(key, &Value::Number(number)))
-    }
-
-    fn take_node(&mut self, key: &'static str) -> Result<Option<NodeId>, QuorumStateError> {
-        self.take_int(key, -1).map(NodeId::from_wire)
-    }
-
-    fn take_text(&mut self, key: &'static str) -> Result<String, QuorumStateError> {
-        match self.take(key)? {
-            Value::Text(text) => Ok(text),
-            other => Err(value_error(key, &other)),
-        }
-    }
-
-    fn take_directory(&mut self, key: &'static str) -> Result<Option<DirectoryId>, QuorumStateError> {
-        let text = self.take_text(key)?;
-        match parse_uuid_text(&text) {
-            Some(id) => Ok(Some(DirectoryId(id)).filter(|id| *id != DirectoryId::MIGRATING)),
-            None => Err(QuorumStateError::Value { key, value: text }),
-        }
-    }
-
-    fn take_voters(&mut self, key: &'static str) -> Result<Option<Vec<NodeId>>, QuorumStateError> {
-        match self.take(key)? {
-            Value::Null => Ok(None),
-            Value::Voters(voters) => Ok(Some(voters)),
-            other => Err(value_error(key, &other)),
-        }
-    }
-
-    fn key_error(&self, key: &str, wrong: &'static str) -> QuorumStateError {
-        QuorumStateError::Key { key: key.to_owned(), version: self.version, wrong }
-    }
-
-    fn finish(self) -> Result<(), QuorumStateError> {
-        match self.left.first() {
-            Some((key, _)) => Err(self.key_error(key, "unknown")),
-            None => Ok(()),
-        }
-    }
-}
-
-fn value_error(key: &'static str, value: &Value) -> QuorumStateError {
-    let value = match value {
-        Value::Null => "null".to_owned(),
-        Value::Number(number) => number.to_string(),
-        Value::Text(text) => format!("\"{text}\""),
-        Value::Voters(_) => "an array".to_owned(),
-    };
-    QuorumStateError::Value { key, value }
-}
-
-/// Parser for the subset of JSON in this file: objects, arrays of voters, integers, strings without escapes, and null.
-struct Json<'a> {
-    text: &'a str,
-    at: usize,
-}
-
-impl Json<'_> {
-    fn error<T>(&self, expected: &'static str) -> Result<T, QuorumStateError> {
-        Err(QuorumStateError::Malformed { at: self.at, expected })
-    }
-
-    /// Skips white space, and consumes `token` if it comes next.
-    fn eat(&mut self, token: &str) -> bool {
-        let rest = &self.text[self.at..];
-        let trimmed = rest.trim_start_matches([' ', '\t', '\r', '\n']);
-        self.at += rest.len() - trimmed.len();
-        let found = trimmed.starts_with(token);
-        if found {
-            self.at += token.len();
-        }
-        found
-    }
-
-    fn expect(&mut self, token: &'static str) -> Result<(), QuorumStateError> {
-        if self.eat(token) { Ok(()) } else { self.error(token) }
-    }
-
-    fn end(&mut self) -> Result<(), QuorumStateError> {
-        self.eat("");
-        if self.at == self.text.len() { Ok(()) } else { self.error("end of the file") }
-    }
-
-    fn object(
-        &mut self,
-        mut field: impl FnMut(&mut Self, String) -> Result<(), QuorumStateError>,
-    ) -> Result<(), QuorumStateError> {
-        self.expect("{")?;
-        if self.eat("}") {
-            return Ok(());
-        }
-        loop {
-            self.expect("\"")?;
-            let key = self.rest_of_text()?;
-            self.expect(":")?;
-            field(self, key)?;
-            if !self.eat(",") {
-                return self.expect("}");
-            }
-        }
-    }
-
-    fn value(&mut self) -> Result<Value, QuorumStateError> {
-        if self.eat("null") {
-            Ok(Value::Null)
-        } else if self.eat("\"") {
-            self.rest_of_text().map(Value::Text)
-        } else if self.eat("[") {
-            self.rest_of_voters().map(Value::Voters)
-        } else {
-            self.number().map(Value::Number)
-        }
-    }
-
-    /// Reads to the closing quote. No string of this file contains escapes.
-    fn rest_of_text(&mut self) -> Result<String, QuorumStateError> {
-        let rest = &self.text[self.at..];
-        let end = rest.find(|c: char| c == '"' || c == '\\' || c.is_control());
-        match end {
-            Some(end) if rest[end..].starts_with('"') => {
-                self.at += end + 1;
-                Ok(rest[..end].to_owned())
-            }
-            _ => self.error("a string without escapes"),
-        }
-    }
-
-    fn number(&mut self) -> Result<i64, QuorumStateError> {
-        let rest = &self.text[self.at..];
-        let end = rest.find(|c: char| c != '-' && !c.is_ascii_digit()).unwrap_or(rest.len());
-        match rest[..end].parse() {
-            Ok(number) => {
-                self.at += end;
-                Ok(number)
-            }
-            Err(_) => self.error("an integer"),
-        }
-    }
-
-    fn rest_of_voters(&mut self) -> Result<Vec<NodeId>, QuorumStateError> {
-        let mut voters = Vec::new();
-        if self.eat("]") {
-            return Ok(voters);
-        }
-        loop {
-            let mut voter = None;
-            self.object(|json, key| match (key.as_str(), voter) {
-                ("voterId", None) => {
-                    json.eat("");
-                    voter = i32::try_from(json.number()?).ok().and_then(NodeId::from_wire);
-                    Ok(())
-                }
-                _ => json.error("one key \"voterId\""),
-            })?;
-            match voter {
-                Some(voter) => voters.push(voter),
-                None => return self.error("a voter's id"),
-            }
-            if !self.eat(",") {
-                self.expect("]")?;
-                return Ok(voters);
-            }
-        }
-    }
+fn at_least(min: i32, key: &'static str, value: i32) -> Result<i32, QuorumStateError> {
+    if value < min { Err(QuorumStateError::Value { key, value: value.to_string() }) } else { Ok(value) }
 }
 
 #[cfg(test)]
@@ -392,9 +210,9 @@ mod tests {
         let missing = V1.replace(r#""votedId":3,"#, "");
         let twice = V1.replace(r#""votedId":3,"#, r#""votedId":3,"votedId":3,"#);
         let unknown = V1.replace(r#""votedId":3,"#, r#""votedId":3,"votedFor":3,"#);
-        for (text, wrong) in [(missing, "missing"), (twice, "given twice"), (unknown, "unknown")] {
+        for (text, wrong) in [(missing, "missing"), (twice, "duplicate"), (unknown, "unknown")] {
             let error = QuorumState::parse(&text).unwrap_err();
-            assert!(matches!(&error, QuorumStateError::Key { wrong: w, .. } if *w == wrong), "{error}");
+            assert!(error.to_string().contains(&format!("{wrong} field `voted")), "{error}");
         }
     }
 

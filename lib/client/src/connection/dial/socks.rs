@@ -1,5 +1,7 @@
 //! Client of SOCKS5 (RFC 1928), with an optional user and password (RFC 1929). Host names are sent to the proxy and
 //! never resolved on this machine.
+//!
+//! The crate `tokio-socks` does not fit: it refuses a user without a password, which `proxy.username` alone means.
 
 use std::io::{self, ErrorKind};
 use std::net::IpAddr;
@@ -144,5 +146,12 @@ mod tests {
         }
         let error = exchange(&"b".repeat(256), None, &[5, 0]).await.unwrap_err();
         assert_eq!(error.to_string(), "the host name is longer than 255 bytes");
+    }
+
+    #[tokio::test]
+    async fn user_needs_no_password() {
+        let mut stream = tokio::io::join(&[1, 0][..], Vec::<u8>::new());
+        log_in(&mut stream, "me", "").await.unwrap();
+        assert_eq!(stream.into_inner().1, b"\x01\x02me\x00");
     }
 }
