@@ -17,9 +17,8 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kr_client::file_lock::LockableFile;
 use kr_collections::OrderBy as _;
-
-use rustix::fs::{FlockOperation, flock};
 
 use crate::error::UpError;
 use crate::spec::is_valid_name;
@@ -53,7 +52,7 @@ pub struct ClusterDir {
 /// Lock that allows this process to run the cluster. Released when its last clone is dropped or the process dies.
 #[derive(Clone, Debug)]
 pub struct ClusterLock {
-    file: Arc<File>,
+    file: Arc<LockableFile>,
     path: PathBuf,
 }
 
@@ -157,16 +156,16 @@ impl ClusterDir {
     pub fn lock(&self) -> io::Result<Option<ClusterLock>> {
         let path = self.dir.join(LOCK);
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path)?;
-        match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+        match file.try_lock() {
             Ok(()) => {
-                let lock = ClusterLock { file: Arc::new(file), path };
+                let lock = ClusterLock { file: Arc::new(LockableFile(file)), path };
                 if !lock.is_in_place() {
                     return Err(io::ErrorKind::NotFound.into());
                 }
                 self.finish_replacement()?;
                 Ok(Some(lock))
             }
-            Err(rustix::io::Errno::WOULDBLOCK) => Ok(None),
+            Err(fs::TryLockError::WouldBlock) => Ok(None),
             Err(error) => Err(error.into()),
         }
     }
@@ -206,7 +205,7 @@ impl ClusterDir {
     pub fn is_running(&self) -> bool {
         // Opened without creating the file, so that the check leaves no trace.
         let Ok(file) = File::open(self.dir.join(LOCK)) else { return false };
-        matches!(flock(&file, FlockOperation::NonBlockingLockShared), Err(rustix::io::Errno::WOULDBLOCK))
+        matches!(LockableFile(file).try_lock_shared(), Err(fs::TryLockError::WouldBlock))
     }
 
     /// Returns true if there is a state file, readable or not.

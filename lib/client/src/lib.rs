@@ -26,6 +26,7 @@ pub mod consume;
 pub mod consumer_protocol;
 pub mod error;
 mod fetch;
+pub mod file_lock;
 pub mod group;
 pub mod health;
 pub mod journal;

@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::LockableFile;
 use kr_devcluster::{ClusterDir, State, is_valid_name};
 use kr_log::{Disk, RealDisk};
 
@@ -28,7 +29,7 @@ pub struct SnapshotDraft {
     /// State and directory of the cluster, once it is copied.
     origin: Option<(State, PathBuf)>,
     /// Shows other processes that the directory is not left over.
-    _lock: File,
+    _lock: LockableFile,
 }
 
 impl Snapshots {
@@ -99,7 +100,7 @@ impl Snapshots {
         }
         let dir = self.temporary();
         create_dir(&dir)?;
-        let lock = File::open(&dir).and_then(|file| file.lock().map(|()| file));
+        let lock = File::open(&dir).and_then(|file| file.lock().map(|()| LockableFile(file)));
         let lock = lock.map_err(InterchangeError::at("lock", &dir))?;
         Ok(SnapshotDraft { snapshots: self.clone(), dir, origin: None, _lock: lock })
     }

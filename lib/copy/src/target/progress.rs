@@ -8,6 +8,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::LockableFile;
 use kr_client::private_file::{ExistingFile, open_private};
 use serde::{Deserialize, Serialize};
 
@@ -129,7 +130,7 @@ pub(super) struct ProgressFile {
     pub path: PathBuf,
     identity: CopyIdentity,
     /// The file if it exists. It is locked.
-    file: Option<File>,
+    file: Option<LockableFile>,
     /// Size of the part of the file that is valid.
     length: u64,
     /// True if the file may have more than that.
@@ -169,12 +170,12 @@ impl ProgressFile {
     fn lock(&mut self) -> io::Result<&File> {
         let file = File::options().read(true).append(true).open(&self.path)?;
         file.try_lock()?;
-        Ok(self.file.insert(file))
+        Ok(self.file.insert(LockableFile(file)))
     }
 
     /// Reads all entries again. Returns their state and their size; a last line without its end does not count.
     pub fn replay(&self, on_copied: OnCopied<'_>) -> io::Result<(TopicProgress, u64)> {
-        let stored: Box<dyn Read> = match self.file.as_ref() {
+        let stored: Box<dyn Read> = match self.file.as_deref() {
             Some(mut file) => Box::new(file.rewind().map(|()| file.take(self.length))?),
             None => Box::new(io::empty()),
         };
@@ -230,7 +231,7 @@ impl ProgressFile {
     /// Like [`ProgressFile::flush`], and waits for the disk.
     pub fn sync(&mut self) -> io::Result<()> {
         self.flush()?;
-        self.file.as_ref().map_or(Ok(()), File::sync_data)
+        self.file.as_deref().map_or(Ok(()), File::sync_data)
     }
 
     /// Returns the target offset for each partition and source offset: that of the first copied record at or after it,

@@ -6,6 +6,7 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::LockableFile;
 use kr_client::private_file::{ExistingFile, open_private};
 
 use super::buffer::{Frame, FrameKind, RecordingBuffer};
@@ -107,7 +108,7 @@ fn next_frame(bytes: &[u8]) -> Option<(Frame, &[u8])> {
 #[derive(Debug)]
 pub struct RecordingFile {
     path: PathBuf,
-    file: File,
+    file: LockableFile,
     bytes: u64,
     cap_bytes: u64,
     /// Offsets of the base frames, at which the file can be cut.
@@ -185,11 +186,11 @@ impl RecordingFile {
 }
 
 /// Creates a file that only its owner can read, and locks it, so that it is not removed while it is written.
-fn create(path: &Path) -> io::Result<File> {
+fn create(path: &Path) -> io::Result<LockableFile> {
     let file = open_private(path, ExistingFile::Overwrite)?;
     // Some network file systems do not support locks. The recording works without one.
     let _ = file.try_lock();
-    Ok(file)
+    Ok(LockableFile(file))
 }
 
 fn header() -> [u8; 4] {

@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use kr_client::file_lock::LockableFile;
+
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
@@ -74,7 +76,8 @@ impl RecordingStore {
 }
 
 fn is_written(path: &Path) -> bool {
-    File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)))
+    File::open(path)
+        .is_ok_and(|file| matches!(LockableFile(file).try_lock(), Err(fs::TryLockError::WouldBlock)))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::fs::{File, TryLockError};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::LockableFile;
 use kr_text::stream::TextStream;
 
 use super::{Cut, InputRules, Origin, READ_BYTES};
@@ -135,7 +136,7 @@ impl FailedFile {
         self.flush();
         self.error.take().map_or(Ok(()), Err)?;
         for saved in [&self.unwritten, &self.unknown] {
-            saved.file.as_ref().map_or(Ok(()), File::sync_data).map_err(|source| saved.error(source))?;
+            saved.file.as_deref().map_or(Ok(()), File::sync_data).map_err(|source| saved.error(source))?;
         }
         Ok(())
     }
@@ -145,7 +146,7 @@ impl FailedFile {
 #[derive(Debug)]
 struct RecordFile {
     path: PathBuf,
-    file: Option<File>,
+    file: Option<LockableFile>,
     /// Bytes that are not written yet.
     buffer: Vec<u8>,
     /// Number of bytes in the file.
@@ -209,12 +210,12 @@ impl RecordFile {
 }
 
 /// Opens a regular file that is new or empty, and locks it against other runs.
-fn open_empty(path: &Path) -> io::Result<File> {
+fn open_empty(path: &Path) -> io::Result<LockableFile> {
     // Opening a named pipe would block.
     if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return Err(io::Error::other("it is not a regular file"));
     }
-    let file = File::options().create(true).append(true).open(path)?;
+    let file = LockableFile(File::options().create(true).append(true).open(path)?);
     let taken = |reason| Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => taken("another process is using it"),
