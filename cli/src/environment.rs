@@ -1,9 +1,11 @@
 //! Environment variables as a map, so that tests can define their own.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use kr_collections::CollectMap as _;
+use tokio::runtime::{Builder, Runtime};
 
 /// Environment variables and the directories derived from them.
 #[derive(Clone, Debug, Default)]
@@ -11,6 +13,7 @@ pub struct Environment {
     variables: BTreeMap<String, String>,
     current_dir: Option<PathBuf>,
     system_config: Option<PathBuf>,
+    new_runtime: Option<fn() -> io::Result<Runtime>>,
 }
 
 impl Environment {
@@ -29,6 +32,7 @@ impl Environment {
             variables: std::env::vars_os().filter_map(text).collect_map(),
             current_dir: std::env::current_dir().ok(),
             system_config: Some(PathBuf::from("/etc/kr/config.toml")),
+            new_runtime: None,
         }
     }
 
@@ -41,6 +45,17 @@ impl Environment {
     #[must_use]
     pub fn in_dir(self, dir: PathBuf) -> Self {
         Self { current_dir: Some(dir), ..self }
+    }
+
+    /// Replaces the runtime of commands, so that tests can control their clock.
+    #[must_use]
+    pub fn with_runtime(self, new_runtime: fn() -> io::Result<Runtime>) -> Self {
+        Self { new_runtime: Some(new_runtime), ..self }
+    }
+
+    /// Creates the runtime of a command.
+    pub(crate) fn new_runtime(&self) -> io::Result<Runtime> {
+        self.new_runtime.map_or_else(|| Builder::new_current_thread().enable_all().build(), |new| new())
     }
 
     /// Returns the directory in which the command was started.

@@ -124,9 +124,9 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
     let verbosity = context.global.verbose;
     context.rights = rights::Rights::of(matches);
-    let outcome = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
+    let outcome = context
+        .environment
+        .new_runtime()
         .map_err(|error| CliError::internal("cannot start the runtime").caused_by(error))
         .and_then(|runtime| {
             let _said = tracing::subscriber::set_default(listener(verbosity));

@@ -158,9 +158,7 @@ fn show(seed: u64, options: &Options) {
     println!("seed {seed} failed at {} ms: {what}", report.virtual_us / 1000);
     let mutant = options.mutant.map(|mutant| format!(" --mutant {}", mutant.name())).unwrap_or_default();
     let mode = if options.mode == Mode::Beyond { " --beyond" } else { "" };
-    println!(
-        "to see it again: cargo run --profile test -p kr-tests --bin kr-sim -- --seed {seed}{mutant}{mode}\n"
-    );
+    println!("to see it again: target/debug/kr-sim --seed {seed}{mutant}{mode}\n");
 }
 
 fn options(mut words: impl Iterator<Item = String>) -> Result<Options, String> {
@@ -198,7 +196,7 @@ fn options(mut words: impl Iterator<Item = String>) -> Result<Options, String> {
         }
     }
     if (options.mutants || options.mutant.is_some()) && !cfg!(feature = "mutants") {
-        return Err("planted bugs need the feature: cargo run --profile test --features mutants".to_owned());
+        return Err("planted bugs need a build of their own: use `.ci/run mutants`".to_owned());
     }
     Ok(options)
 }

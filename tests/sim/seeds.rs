@@ -19,10 +19,7 @@ fn invariants_hold_under_faults() {
     let mut changes = [0; 4];
     for seed in 0..SEEDS {
         let report = run(seed, Mode::Within, None);
-        assert_eq!(
-            report.failure, None,
-            "seed {seed}: cargo run --profile test -p kr-tests --bin kr-sim -- --seed {seed}"
-        );
+        assert_eq!(report.failure, None, "seed {seed}: target/debug/kr-sim --seed {seed}");
         empty += u64::from(report.records == 0);
         changes[0] += report.voter_changes;
         changes[1] += report.replaced_disks;
@@ -41,10 +38,7 @@ fn invariants_hold_under_faults() {
 fn cluster_recovers_after_faults_beyond_its_guarantees() {
     for seed in 0..SEEDS_BEYOND {
         let report = run(seed, Mode::Beyond, None);
-        assert_eq!(
-            report.failure, None,
-            "seed {seed}: cargo run --profile test -p kr-tests --bin kr-sim -- --seed {seed} --beyond"
-        );
+        assert_eq!(report.failure, None, "seed {seed}: target/debug/kr-sim --seed {seed} --beyond");
         assert!(report.records > 0, "seed {seed} wrote nothing");
     }
 }

@@ -6,7 +6,17 @@ use super::*;
 fn exported_data_returns_to_the_same_secured_cluster_and_starts_a_copy() {
     let user = User::new();
     let out = user.home.path().join("out").display().to_string();
-    let up = user.item(&["dev", "up", "-d", "--port", "0", "--secure", "scram", "--topic", "orders:3:3"]);
+    let up = user.item(&[
+        "dev",
+        "up",
+        "-d",
+        "--port",
+        &super::lasting_port(),
+        "--secure",
+        "scram",
+        "--topic",
+        "orders:3:3",
+    ]);
     user.produce("orders", 0..100);
     let export = ["dev", "export", "--to", "properties", "--data", "--out", &out];
     assert!(user.fails(&export).1.contains("kr dev down"));

@@ -3,7 +3,7 @@
 use super::*;
 
 fn up(user: &User, options: &str) -> Value {
-    user.item(&[&["dev", "up", "-d", "--port", "0"], &words(options)[..]].concat())
+    user.item(&[&["dev", "up", "-d", "--port", &super::lasting_port()], &words(options)[..]].concat())
 }
 
 /// Returns the ids of the nodes with their states in the quorum.

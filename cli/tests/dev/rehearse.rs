@@ -1,18 +1,15 @@
 //! `kr migrate rehearse`: the migrated metadata as a local cluster, and the nodes of `--kafka`, with scripts in
 //! place of Kafka.
 
-#[path = "../it/recorded.rs"]
-mod recorded;
-
 use std::fs;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 
+use kr_test_support::recorded::recorded;
 use serde_json::{Value, json};
 
 use super::{User, first_item, text};
-use recorded::recorded;
 
 const CLUSTER_ID: &str = "b3JpZ2luYWwtY2x1c3Rlcg";
 

@@ -67,8 +67,14 @@ pub(super) fn clusters(user: &User) -> Vec<String> {
 
 pub(super) fn is_alive(pid: &str) -> bool {
     // A zombie process does not count as alive.
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
-    !status.is_empty() && !status.contains("State:\tZ")
+    ps(&["-o", "state="], pid).starts_with(|state| state != 'Z')
+}
+
+/// Returns the output of `ps` for one process. macOS has no `/proc`.
+fn ps(options: &[&str], pid: &str) -> String {
+    text(&Command::new("ps").args(options).args(["-p", pid]).output().expect("ps runs").stdout)
+        .trim()
+        .to_owned()
 }
 
 #[test]
@@ -133,6 +139,7 @@ fn run_ends_with_its_command_but_keeps_background_processes() {
 }
 
 #[test]
+#[cfg_attr(target_os = "macos", ignore = "macOS hides the environment of system programs such as `sleep`")]
 fn workers_of_a_killed_command_are_ended() {
     let user = User::new();
     // The second command stands for a wrapper, which passes on the exit code of a killed runner.
@@ -140,8 +147,7 @@ fn workers_of_a_killed_command_are_ended() {
         let mut run =
             Run::start(&user, &format!("echo ready; sleep 600 >/dev/null 2>&1 & echo $!; read line; {end}"));
         let worker = run.line();
-        let is_started =
-            || std::fs::read(format!("/proc/{worker}/cmdline")).is_ok_and(|line| line.starts_with(b"sleep"));
+        let is_started = || ps(&["-o", "command="], &worker).starts_with("sleep");
         assert!(within(TIMEOUT, is_started));
         drop(run.child.stdin.take());
         assert_eq!(run.end().0, Some(137));
@@ -161,6 +167,7 @@ fn ephemeral_cluster_is_removed_if_its_output_is_closed() {
 }
 
 #[test]
+#[cfg_attr(target_os = "macos", ignore = "macOS hides the environment of system programs such as `sleep`")]
 fn next_run_removes_only_the_leftovers_of_killed_runs() {
     let user = User::new();
     let script = "sleep 600 </dev/null >/dev/null 2>&1 & echo ready; echo $!; echo $$; wait";
@@ -219,8 +226,9 @@ fn background_cluster_started_by_the_command_survives_the_run() {
     let output = user.kr(&["dev", "run", "-n", "1", "--", "sh", "-c", &script]);
     assert!(output.status.success(), "{output:?}");
     let pid = super::first_item(&text(&output.stdout))["pid"].to_string();
-    let environment = std::fs::read(format!("/proc/{pid}/environ")).expect("the process is running");
-    assert!(!text(&environment).contains("KR_DEV_RUN="), "the next run would remove it as a leftover");
+    let environment = ps(&["eww", "-o", "command="], &pid);
+    assert!(environment.contains("HOME="), "{environment}");
+    assert!(!environment.contains("KR_DEV_RUN="), "the next run would remove it as a leftover");
     let status = Command::new("kill").args(["-0", &pid]).status().expect("kill runs");
     assert!(status.success());
 }

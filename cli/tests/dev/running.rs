@@ -61,6 +61,7 @@ fn cluster_ends_when_its_directory_is_deleted_and_can_be_recreated() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux configures 127.0.0.2")]
 fn remote_clients_get_the_advertised_address() {
     let user = User::new();
     let options = ["--listen", "127.0.0.2", "--advertise", "127.0.0.2"];

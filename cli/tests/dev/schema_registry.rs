@@ -16,7 +16,9 @@ struct Registry {
 
 impl Registry {
     fn up(user: &User, more: &[&str]) -> Self {
-        let up = user.item(&[&["dev", "up", "-d", "--port", "0", "--schema-registry"], more].concat());
+        let registry = format!("--schema-registry={}", super::lasting_port());
+        let up =
+            user.item(&[&["dev", "up", "-d", "--port", &super::lasting_port(), &registry], more].concat());
         Self { address: up["schema_registry_url"].as_str().unwrap().split_once("://").unwrap().1.to_owned() }
     }
 
@@ -56,7 +58,10 @@ impl Registry {
 #[test]
 fn registry_is_added_to_a_cluster_and_keeps_port_and_schemas() {
     let user = User::new();
-    assert_eq!(user.item(&["dev", "up", "-d", "--port", "0"])["schema_registry_url"], Value::Null);
+    assert_eq!(
+        user.item(&["dev", "up", "-d", "--port", &super::lasting_port()])["schema_registry_url"],
+        Value::Null
+    );
     assert!(user.fails(&["dev", "up", "-d", "--schema-registry"]).1.contains("is running without it"));
     user.done(&["dev", "down"]);
 
@@ -129,7 +134,7 @@ fn registry_does_not_depend_on_the_advertised_address() {
 #[test]
 fn topic_with_several_partitions_prevents_the_start() {
     let user = User::new();
-    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "_schemas:2"]);
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", &super::lasting_port(), "--topic", "_schemas:2"]);
     user.done(&["dev", "down"]);
     let (_, error) = user.fails(&["dev", "up", "-d", "--schema-registry"]);
     assert!(error.contains("_schemas has 2 partitions") && error.contains("--no-schema-registry"), "{error}");

@@ -50,7 +50,8 @@ fn clusters_from_a_snapshot_have_its_state_and_share_nothing() {
 #[test]
 fn restore_replace_and_delete_need_a_confirmation() {
     let user = User::new();
-    let original = user.item(&words("dev up -d --port 0 --nodes 1 --topic orders:1:1"));
+    let original = user
+        .item(&words(&format!("dev up -d --port {} --nodes 1 --topic orders:1:1", super::lasting_port())));
     user.produce("orders", 0..10);
     user.done(&words("topic trim orders --to 4 --yes"));
     user.done(&words("dev snapshot save running"));

@@ -2,11 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
+use kr_test_support::fake::{FakeCluster, Reply, Seen};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::*;
 
-use super::fake::{FakeCluster, Reply, Seen};
 use super::{kr, kr_on};
 
 /// Name, principal, operation and permission of ACLs. All are literal, for topics and for all hosts.

@@ -1,10 +1,10 @@
 //! Tests of `kr broker can-stop`: its answers, its exit codes, and data that it cannot read.
 
+use kr_test_support::fake::{FakeCluster, FakeState, Reply, Seen};
 use kr_wire::messages::describe_quorum_response::{PartitionData, ReplicaState, TopicData};
 use kr_wire::messages::{BrokerId, DescribeQuorumResponse};
 
 use super::acls::{cluster_with, request, respond};
-use super::fake::{FakeCluster, FakeState, Reply, Seen};
 use super::kr_on;
 use super::partial_rights::{ALL, Rights, answer};
 

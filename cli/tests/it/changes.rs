@@ -5,13 +5,13 @@ mod dry_runs;
 mod same_risk;
 mod scale;
 
+use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::AlterPartitionReassignmentsResponse;
 use tempfile::TempDir;
 
 use super::acls::respond;
-use super::fake::{FakeCluster, batch};
 use super::{Ran, Setting, run_in};
 
 /// Home directory with a context `prod` for a fake cluster.

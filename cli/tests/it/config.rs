@@ -1,15 +1,16 @@
 //! Tests of contexts and the source of the broker address.
 
+use kr_test_support::machine::{CLOSED_ADDRESS, connection_refused};
+
 use super::{FakeCluster, Setting, kr, kr_on, run_in};
 
 #[test]
 fn unreachable_cluster_exits_with_4_and_shows_the_source_of_its_address() {
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let address = format!("127.0.0.1:{port}");
+    let address = CLOSED_ADDRESS.to_string();
     let ran = kr(&["topic", "list", "-b", &address]);
     assert_eq!((ran.code, ran.stdout.as_str()), (4, ""));
-    insta::assert_snapshot!(ran.stderr.replace(&address, "ADDRESS"), @"
-    error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: Connection refused (os error 111)
+    insta::assert_snapshot!(ran.stderr.replace(&address, "ADDRESS").replace(&connection_refused(), "REFUSED"), @"
+    error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: REFUSED
     hint: the address was set by --bootstrap-server
     ");
 }
@@ -82,16 +83,19 @@ fn contexts_are_listed_chosen_and_used() {
 fn stopped_dev_cluster_has_a_hint_how_to_start_it() {
     let dir = tempfile::tempdir().unwrap();
     let home = [("HOME".to_owned(), dir.path().display().to_string())];
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let address = format!("127.0.0.1:{port}");
+    let address = CLOSED_ADDRESS.to_string();
     let environment = kr::Environment::of(home.clone());
     kr::config::register_dev_context(&environment, None, "two", std::slice::from_ref(&address), &[]).unwrap();
     let ran = run_in(Setting { environment: home.to_vec(), ..Setting::clean() }, &["topic", "list"]);
-    let page = ran.page().replace(&address, "ADDRESS").replace(&dir.path().display().to_string(), "HOME");
+    let page = ran
+        .page()
+        .replace(&address, "ADDRESS")
+        .replace(&connection_refused(), "REFUSED")
+        .replace(&dir.path().display().to_string(), "HOME");
     insta::assert_snapshot!(page, @r#"
     [exit 4]
     [stderr]
-    error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: Connection refused (os error 111)
+    error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: REFUSED
     hint: the address was set by context "two" in HOME/.config/kr/config.toml
     hint: if the cluster is stopped, start it with `kr dev up --name two`
     "#);

@@ -10,11 +10,11 @@ mod with_schemas;
 use std::io::Write;
 use std::time::{Duration, Instant};
 
+use kr_test_support::fake::state::TxnStep;
+use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 use rustix::process::Signal;
 
-use super::fake::state::TxnStep;
-use super::fake::{Reply, batch};
 use super::process::{self, Started};
 use super::{FakeCluster, Setting, kr_on, kr_with};
 

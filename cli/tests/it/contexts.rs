@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use kr_test_support::machine::{CLOSED_ADDRESS, connection_refused};
+
 use super::{FakeCluster, Ran, Setting, run_in};
 
 /// Home directory with a configuration.
@@ -310,14 +312,14 @@ fn doctor_finds_no_problem_in_a_healthy_cluster() {
 #[test]
 fn doctor_names_the_advertised_listener_that_cannot_be_reached() {
     let cluster = FakeCluster::start(1);
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let (closed, refused) = (CLOSED_ADDRESS, connection_refused());
     cluster.state().brokers.insert(2, closed);
     let home = Home::new();
     home.run(&["context", "add", "prod", "-b", &servers(&cluster)]);
     let ran = home.run(&["context", "doctor", "prod"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     let finding = format!(
-        "finding: {closed}: tcp failed: cannot connect to {closed}: Connection refused (os error 111); \
+        "finding: {closed}: tcp failed: cannot connect to {closed}: {refused}; \
         the brokers advertise this address, so every client needs it"
     );
     assert!(ran.stdout.contains(&finding), "{}", ran.stdout);

@@ -1,6 +1,7 @@
 //! Tests that `kr doctor`, `kr pulse` and the other commands with a verdict report the same problems, and never report
 //! health that they could not see.
 
+use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::*;
@@ -8,7 +9,6 @@ use serde_json::Value;
 
 use super::acls::{cluster_with, request, respond};
 use super::diff::diff;
-use super::fake::{FakeCluster, batch};
 use super::kr_on;
 use super::partial_rights::{ALL, Rights, answer};
 

@@ -1,9 +1,9 @@
 //! Tests of `kr diff`: output and exit code for pairs of clusters.
 
+use kr_test_support::fake::FakeCluster;
 use serde_json::Value;
 
 use super::acls::{cluster_with, respond};
-use super::fake::FakeCluster;
 use super::{Ran, Setting, run_in};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::DescribeAclsResponse;

@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
+use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
 
-use super::fake::{FakeCluster, batch};
 use super::{Ran, Setting, kr_with, run_in};
 
 /// Returns the text in all supported encodings and line endings.

@@ -1,6 +1,6 @@
 //! Checks the files that are generated from the commands: schemas, completion scripts and manual pages.
 //!
-//! `UPDATE=1 cargo test -p kr --test it generated` writes them again. Otherwise, an outdated file fails the test with
+//! `.ci/refresh` writes them again. Otherwise, an outdated file fails the test with
 //! this command as a hint.
 
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ use kr::schemas;
 use super::kr;
 
 /// Command that refreshes generated files.
-const REFRESH: &str = "UPDATE=1 cargo test -p kr --test it generated";
+const REFRESH: &str = ".ci/refresh";
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))

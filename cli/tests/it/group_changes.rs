@@ -1,10 +1,10 @@
 //! Tests of `kr group` commands that change groups, with the result of each partition.
 
+use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 use serde_json::Value;
 
-use super::fake::batch;
 use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 
 /// API keys of requests that change groups.

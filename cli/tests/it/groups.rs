@@ -1,9 +1,9 @@
 //! Tests of `kr group` commands that do not change groups.
 
+use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 use serde_json::Value;
 
-use super::fake::batch;
 use super::{FakeCluster, Ran, kr_on};
 
 fn cluster() -> FakeCluster {

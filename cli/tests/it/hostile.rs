@@ -1,8 +1,8 @@
 //! Tests that text from a cluster is displayed without any effect on the terminal.
 
+use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 
-use super::fake::{Reply, batch};
 use super::{FakeCluster, Setting, kr_on, kr_with};
 
 /// Name that clears the screen, reverses the reading direction, contains an invisible character and rings the bell.

@@ -11,8 +11,6 @@ mod conventions;
 mod diagnosis;
 mod diff;
 mod examples;
-#[path = "../../../lib/client/tests/it/fake/mod.rs"]
-mod fake;
 mod files;
 mod generated;
 mod group_changes;
@@ -35,7 +33,6 @@ mod partial_rights;
 mod partitions;
 mod process;
 mod reassignments;
-mod recorded;
 mod released;
 mod schema_commands;
 mod schemas;
@@ -56,10 +53,11 @@ use std::collections::VecDeque;
 use std::io::{Cursor, Write};
 use std::sync::{Arc, Mutex};
 
-use fake::FakeCluster;
 use kr::ask::AnswerSource;
 use kr::io::Screen;
 use kr::{Environment, Io};
+use kr_test_support::fake::FakeCluster;
+use kr_test_support::{clock, machine};
 
 /// Result of a command.
 struct Ran {
@@ -152,7 +150,8 @@ fn run_in(setting: Setting, args: &[&str]) -> Ran {
         measure: || Some(Screen { rows: 40, columns: 120 }),
     };
     let words = ["kr"].iter().chain(args).map(std::ffi::OsString::from);
-    let exit = kr::run(words, Environment::of(setting.environment), io);
+    machine::raise_file_limit();
+    let exit = kr::run(words, Environment::of(setting.environment).with_runtime(clock::runtime), io);
     schemas::assert_matches_schema(&stdout.text(), args);
     Ran { code: exit.0, stdout: stdout.text(), stderr: stderr.text() }
 }

@@ -1,9 +1,9 @@
 //! Tests of `-o prometheus`. The interop suite `operations` passes the same output to Prometheus's parser.
 
+use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
 
 use super::acls::{cluster_with, request, respond};
-use super::fake::{FakeCluster, batch};
 use super::kr_on;
 use super::partial_rights::{ALL, Rights, answer};
 

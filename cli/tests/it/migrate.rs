@@ -3,14 +3,10 @@
 use std::fs;
 use std::path::Path;
 
+use kr_test_support::recorded::recorded;
 use serde_json::Value;
 
-use super::recorded::recorded;
 use super::{Ran, kr};
-
-#[expect(dead_code, reason = "shared with the tests of the reader, which use all of it")]
-#[path = "../../../migrate/tests/zookeeper/server.rs"]
-mod server;
 
 /// Runs a subcommand on the files of a recorded server.
 fn migrate(verb: &str, case: &str, more: &[&str]) -> Ran {
@@ -197,7 +193,7 @@ fn live_zookeeper_is_only_read() {
         ),
     ];
     let nodes = nodes.map(|(path, data)| (path.to_owned(), Some(data.as_bytes().to_vec())));
-    let server = server::Server::of(nodes.into());
+    let server = kr_test_support::zookeeper::Server::of(nodes.into());
     let ensemble = format!("{}/k", server.address);
     for (verb, code) in [("export", 0), ("check", 3), ("dry-run", 3)] {
         let ran = kr(&["migrate", verb, "--zookeeper", &ensemble]);

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
+use kr_test_support::recorded::recorded;
 use serde_json::Value;
 
-use super::recorded::recorded;
 use super::{Ran, kr};
 
 /// Creates the properties files of three brokers on one machine.

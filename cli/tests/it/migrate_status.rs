@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use kr_test_support::fake::FakeCluster;
 use kr_wire::messages::DescribeQuorumResponse;
 use serde_json::Value;
 
 use super::acls::respond;
-use super::fake::FakeCluster;
 use super::{Ran, Setting, kr, run_in};
 
 /// Recorded files of a ZooKeeper server and metadata log of a controller, possibly from different migrations.

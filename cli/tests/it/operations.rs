@@ -3,12 +3,12 @@
 
 use std::sync::{Arc, Mutex};
 
+use kr_test_support::fake::{FakeCluster, Seen};
 use kr_wire::ids::Uuid;
 use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::messages::*;
 
 use super::acls::{cluster_with, request, respond};
-use super::fake::{FakeCluster, Seen};
 use super::{Setting, kr_on, kr_with};
 
 /// Requests that the tests check.

@@ -286,7 +286,10 @@ fn cluster_with_lag() -> FakeCluster {
     state.add_topic("a-empty", 1);
     state.add_topic("events", 2);
     for partition in 0..2 {
-        state.partition("events", partition).append(&super::fake::batch(&["a", "b"], Codec::None)).unwrap();
+        state
+            .partition("events", partition)
+            .append(&kr_test_support::fake::batch(&["a", "b"], Codec::None))
+            .unwrap();
     }
     for (group, offsets) in [("fine", &[2, 2][..]), ("slow", &[1, 2]), ("worst", &[0])] {
         let committed = &mut state.groups.entry(group.to_owned()).or_default().committed;

@@ -125,10 +125,7 @@ fn table_is_up_to_date() {
         std::fs::write(&file, &text).unwrap();
     }
     let written = std::fs::read_to_string(&file).unwrap_or_default();
-    assert!(
-        written == text,
-        "docs/reference/parity.md is outdated, run: UPDATE=1 cargo test -p kr --test it parity"
-    );
+    assert!(written == text, "docs/reference/parity.md is outdated, run: .ci/refresh");
 }
 
 /// In debug builds, clap also checks that the options of a command have different names.

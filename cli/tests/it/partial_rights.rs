@@ -1,13 +1,13 @@
 //! Tests of commands for a user from whom the broker hides topics, groups or transactional ids.
 
 use kr_client::safety::Operation;
+use kr_test_support::fake::FakeCluster;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::*;
 use serde_json::{Value, json};
 
 use super::acls::{cluster_with, request, respond};
-use super::fake::FakeCluster;
 use super::kr_on;
 
 /// Rights of the user. The cluster has an ACL that allows another user to read the topic "secret".

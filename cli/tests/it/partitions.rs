@@ -1,8 +1,8 @@
 //! Tests of `kr partition`.
 
+use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 
-use super::fake::batch;
 use super::{FakeCluster, Ran, kr_on};
 
 const ELECT_LEADERS: i16 = 43;

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+use kr_test_support::fake::Reply;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 use kr_wire::messages::*;
 
 use super::acls::{cluster_with, request, respond};
-use super::fake::Reply;
 use super::{FakeCluster, kr_on};
 
 /// Runs a plan that moves two partitions away from broker 7 in two waves. The brokers report the new replicas only

@@ -1,5 +1,6 @@
 //! Tests of `kr consume --share`: records are acquired, printed and acknowledged.
 
+use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
@@ -7,7 +8,6 @@ use kr_wire::messages::*;
 use rustix::process::Signal;
 
 use super::acls::{request, respond};
-use super::fake::{Reply, batch};
 use super::{FakeCluster, Ran, kr_on};
 use crate::process::Started;
 

@@ -1,12 +1,12 @@
 //! Tests of Kafka Streams groups (KIP-1071) and of controller registrations with scripted responses.
 
+use kr_test_support::fake::FakeCluster;
 use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::messages::streams_group_describe_response as answer;
 use kr_wire::messages::{ApiKey, StreamsGroupDescribeResponse, TopicName, UnregisterControllerResponse};
 use serde_json::Value;
 
 use super::acls::{request, respond};
-use super::fake::FakeCluster;
 use super::kr_on;
 
 const STREAMS_GROUP_DESCRIBE: i16 = ApiKey::StreamsGroupDescribe as i16;

@@ -8,14 +8,13 @@ use std::process::{Child, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 
+use kr_test_support::fake::FakeCluster;
 use pty_process::Size;
 use pty_process::blocking::{Command, Pts, Pty};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{LocalModes, Termios, tcgetattr};
 use tempfile::TempDir;
 use vt100::MouseProtocolMode;
-
-use crate::fake::FakeCluster;
 
 /// Deadline for operations that are normally fast.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -401,7 +400,7 @@ fn ctx_switches_cluster_rules_and_recording_and_survives_a_broken_context() {
 #[test]
 fn recording_contains_neither_records_nor_the_text_of_a_search() {
     let cluster = cluster();
-    let batch = crate::fake::batch(&["pin-4711"], kr_wire::compression::Codec::None);
+    let batch = kr_test_support::fake::batch(&["pin-4711"], kr_wire::compression::Codec::None);
     cluster.state().partition("orders", 0).append(&batch).unwrap();
     let mut terminal = Terminal::tui(&cluster, &[]);
     terminal.write("4");

@@ -1,8 +1,8 @@
 //! Tests of `kr topic` commands that change topics, including their confirmations.
 
+use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 
-use super::fake::batch;
 use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 
 /// API keys of requests that change topics.

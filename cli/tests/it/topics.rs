@@ -1,9 +1,9 @@
 //! Tests of `kr topic` commands that list, describe, create and delete topics.
 
+use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 
-use super::fake::{Reply, batch};
 use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 
 /// API keys of requests that change topics.

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use kr::{Environment, Io};
+use kr_test_support::machine::CLOSED_ADDRESS;
 
 use super::{FakeCluster, Ran, Setting, kr, run_in};
 
@@ -15,10 +16,7 @@ fn run_at(home: &Path, args: &[&str]) -> Ran {
 fn doctor_suggests_a_map_with_which_the_advertised_address_is_reached() {
     let cluster = FakeCluster::start(1);
     let real = cluster.bootstrap().remove(0);
-    // The port stays closed, because the socket does not listen.
-    let closed = tokio::net::TcpSocket::new_v4().unwrap();
-    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let advertised = closed.local_addr().unwrap();
+    let advertised = CLOSED_ADDRESS;
     cluster.state().brokers.insert(1, advertised);
     let map = format!("{advertised}={real}");
     let broken = kr(&["context", "doctor", "-b", &real]);

@@ -1,13 +1,13 @@
 //! Tests that no command confirms a state from a broker that is cut off from the controllers, or from one broker that
 //! answers at the addresses of others.
 
+use kr_test_support::fake::{FakeState, Reply, Seen};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 use kr_wire::messages::describe_configs_response::DescribeConfigsResult;
 use kr_wire::messages::{DescribeConfigsResponse, DescribeQuorumResponse};
 
 use super::acls::{request, respond};
-use super::fake::{FakeState, Reply, Seen};
 use super::{FakeCluster, Ran, kr_on};
 
 const DESCRIBE_QUORUM: i16 = 55;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use kr_test_support::fake::Reply;
 use rustix::process::Signal;
 
 use super::consume_produce::{cluster, stdin, timed};
-use super::fake::Reply;
 use super::process::Started;
 use super::{FakeCluster, kr_on, kr_with};
 

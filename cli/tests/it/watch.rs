@@ -1,8 +1,9 @@
 //! Tests of `kr watch`: each event is a line of text or a JSON object.
 
+use kr_test_support::fake::FakeCluster;
+use kr_test_support::machine::CLOSED_ADDRESS;
 use serde_json::Value;
 
-use super::fake::FakeCluster;
 use super::{kr, kr_on};
 
 /// Starts a cluster in which partition 0 of each topic gets a new leader after the first poll.
@@ -58,9 +59,7 @@ fn json_lines_contain_one_event_each_with_unknown_values() {
 
 #[test]
 fn unreachable_cluster_is_reported_without_ending_the_command() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    drop(listener);
+    let address = CLOSED_ADDRESS.to_string();
     let ran = kr(&["watch", "-b", &address, "--for", "1s"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""));
     assert!(ran.stderr.contains("no answer from the cluster"), "{}", ran.stderr);

@@ -136,6 +136,10 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(
+        target_os = "macos",
+        ignore = "macOS hides the environment of system programs such as `sleep`"
+    )]
     fn ps_finds_only_the_processes_with_the_variable() {
         let run = format!("ps-{}", std::process::id());
         let start = |value: &str| {

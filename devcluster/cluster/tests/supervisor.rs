@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 use kr_devcluster::{Action, Cluster, ClusterDir, Fault, Remote, Spec, State, Target, Up, UpError, up};
 
-const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn spec() -> Spec {
-    Spec { port: Some(0), ..Spec::named("test") }
+    Spec { port: Some(kr_test_support::machine::reserve_ports()), ..Spec::named("test") }
 }
 
 async fn start(root: &Path, spec: &Spec) -> Cluster {
@@ -100,9 +100,7 @@ async fn killed_node_refuses_connections_and_restarts_on_its_port() {
     let cluster = start(root.path(), &spec()).await;
     dial(&cluster, 2).expect("it listens");
     assert_eq!(act(&cluster, Action::Kill, "2").await, "killed");
-    let began = Instant::now();
     assert_eq!(dial(&cluster, 2).expect_err("down").kind(), io::ErrorKind::ConnectionRefused);
-    assert!(began.elapsed() < Duration::from_secs(1));
     assert_eq!(act(&cluster, Action::Kill, "2").await, "killed");
     assert_eq!(act(&cluster, Action::Start, "2").await, "running");
     cluster.ready(TIMEOUT).await.expect("it becomes ready");

@@ -425,5 +425,4 @@ impl Producer {
 }
 
 #[cfg(test)]
-#[path = "producer_state_tests.rs"]
 mod tests;

@@ -1,6 +1,6 @@
 //! Generates `docs/reference/protocol.md`, the list of supported APIs, from the tables and the headers of the handlers.
 //!
-//! Fails if the page is outdated. `UPDATE=1 cargo test -p kr-tests --test repository` rewrites it. The `versions:`
+//! Fails if the page is outdated. `.ci/refresh` rewrites it. The `versions:`
 //! lines in the headers must match the table.
 
 use std::fmt::Write as _;

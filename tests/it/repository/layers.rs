@@ -38,8 +38,8 @@ const BANNED: [&str; 11] = [
 /// Crates that provide clocks, I/O, threads or randomness.
 const IMPURE: [&str; 5] = ["rand", "socket2", "tokio", "tracing", "tracing-subscriber"];
 
-/// Crate with the end-to-end tests. It may use all others, and none may use it.
-const TESTS: &str = "kr-tests";
+/// Crates that only tests use. They may use all others.
+const TESTS: [&str; 2] = ["kr-tests", "kr-test-support"];
 
 /// Part of a manifest that these tests need.
 #[derive(Debug, Default)]
@@ -56,7 +56,8 @@ fn crates_use_exactly_the_documented_crates() {
         manifests().into_iter().map(|manifest| (manifest.package.clone(), manifest)).collect();
     let ours: BTreeSet<&String> = manifests.keys().collect();
     let known: BTreeSet<&String> = rows.iter().map(|(package, _)| package).collect();
-    let missing: Vec<_> = ours.difference(&known).filter(|package| **package != TESTS).collect();
+    let missing: Vec<_> =
+        ours.difference(&known).filter(|package| !TESTS.contains(&package.as_str())).collect();
     assert!(missing.is_empty(), "not in the table of docs/architecture.md: {missing:?}");
     for (package, uses) in &rows {
         let manifest = manifests

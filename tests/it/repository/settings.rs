@@ -1,6 +1,6 @@
 //! Generates `docs/reference/settings.md`, the keys that `kr dev` supports, from the tables of `kr-metadata`.
 //!
-//! Fails if the page is outdated. `UPDATE=1 cargo test -p kr-tests --test repository` rewrites it.
+//! Fails if the page is outdated. `.ci/refresh` rewrites it.
 
 use std::fmt::Write as _;
 

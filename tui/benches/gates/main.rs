@@ -8,9 +8,6 @@
 //! Times are only printed, next to their goals. Tests enforce the limits for allocations and bytes.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark prints its results")]
 
-#[path = "../../../lib/client/tests/it/fake/mod.rs"]
-#[expect(dead_code, unused_imports, reason = "shared with the client's tests, which use all of it")]
-mod fake;
 #[path = "../../tests/it/large.rs"]
 mod large;
 mod live;
@@ -61,7 +58,7 @@ fn main() -> ExitCode {
 
 /// Runs a fake cluster with 10,000 topics until standard input is closed.
 fn serve() -> ExitCode {
-    let cluster = fake::FakeCluster::start(3);
+    let cluster = kr_test_support::fake::FakeCluster::start(3);
     for number in 0..10_000 {
         cluster.state().add_topic(&format!("events.region-{}.stream-{number:05}", number % 7), 10);
     }

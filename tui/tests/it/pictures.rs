@@ -1,6 +1,6 @@
 //! Checks that the pictures in `docs/pictures` show the current screen.
 //!
-//! `UPDATE=1 cargo test -p kr-tui --test it pictures` draws them again from a scripted incident.
+//! `.ci/refresh` draws them again from a scripted incident.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use kr_tui::theme::{Glyphs, Palette};
 use crate::fixture::{NOW, Robot, script, theme};
 use crate::{groups, pages, records};
 
-const REFRESH: &str = "UPDATE=1 cargo test -p kr-tui --test it pictures";
+const REFRESH: &str = ".ci/refresh";
 
 /// Pictures with their size and the keys that lead to them.
 const PICTURES: [(&str, (u16, u16), &str); 8] = [

@@ -10,6 +10,7 @@ use kr_records::search::SearchProgress;
 use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
+use kr_test_support::fake::{FakeCluster, Reply};
 use kr_tui::app::record_search;
 use kr_tui::export;
 use kr_tui::model::export_format::ExportFormat;
@@ -21,7 +22,6 @@ use kr_wire::ids::{Offset, PartitionId};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use crate::fake::{FakeCluster, Reply};
 use crate::fixture::{NOW, Robot};
 
 const DEADLINE: Duration = Duration::from_secs(60);
@@ -201,7 +201,8 @@ async fn following_adds_new_records_and_keeps_the_selected_one() {
 async fn silent_broker_is_reported_and_does_not_delay_other_partitions() {
     let mut browser = Browser::open(10);
     const LIST_OFFSETS: i16 = 2;
-    let is_silent = |seen: &crate::fake::Seen<'_>| seen.node == 2 && seen.header.api_key == LIST_OFFSETS;
+    let is_silent =
+        |seen: &kr_test_support::fake::Seen<'_>| seen.node == 2 && seen.header.api_key == LIST_OFFSETS;
     browser.cluster.script(move |seen, _| is_silent(seen).then_some(Reply::Silence));
     browser.search("cart").shows("5 matches").await;
     let robot = browser.shows("! waiting for partition 1: ").await;

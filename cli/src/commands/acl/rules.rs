@@ -233,7 +233,7 @@ pub struct FilterArgs {
     /// Only ACLs for this type of resource
     #[arg(long = "type", value_name = "TYPE")]
     types: Vec<ResourceType>,
-    /// How to match resource names
+    /// Pattern type of the resource names
     #[arg(long, alias = "resource-pattern-type", value_enum, conflicts_with = "prefix")]
     pattern: Option<Pattern>,
     /// Only ACLs for name prefixes; same as --pattern prefixed

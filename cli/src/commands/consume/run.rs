@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::consume::{LogMarks, ReadNotice};
@@ -13,6 +13,7 @@ use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordOutput};
 use kr_records::schemas::MissingSchema;
 use kr_text::causes::with_causes;
 use kr_wire::ids::Offset;
+use tokio::time::Instant;
 
 use super::layout::output_error;
 use super::notices;

@@ -37,7 +37,7 @@ pub struct SafetyArgs {
     /// Require the name of the target to be typed before these operations, such as topic.delete, topic or *
     #[arg(long, value_name = "OPERATION", value_delimiter = ',')]
     protect: Vec<String>,
-    /// How to confirm changes: with yes, or by typing the name of the target
+    /// Confirm changes with yes, or by typing the name of the target
     #[arg(long, value_parser = ["ask", "type-name"])]
     confirm: Option<String>,
     /// Maximum number of targets that one command may change

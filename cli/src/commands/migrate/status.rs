@@ -1,12 +1,13 @@
 //! `kr migrate status`: shows the phase of a migration, the next step and problems.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_migrate::phase::{self, Assessment, DualWrite, Facts, Trouble, Urgency, assess, unmet_condition};
 use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
+use tokio::time::Instant;
 
 use super::finding::SkippedChecks;
 use super::inputs::{InputArgs, Inputs};

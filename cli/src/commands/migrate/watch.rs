@@ -1,12 +1,13 @@
 //! `kr migrate watch`: prints a line for each change in a migration.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_migrate::phase::{Assessment, Facts, MigrationEvent, assess, events};
 use kr_migrate::timeline::Phase;
 use kr_text::duration::parse_duration;
 use kr_text::local_time::show_rfc3339;
+use tokio::time::Instant;
 
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;

@@ -65,7 +65,7 @@ pub struct ProduceArgs {
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// How a key selects its partition
+    /// Hash function that selects the partition of a key
     #[arg(long, value_enum, value_name = "NAME", default_value_t)]
     partitioner: PartitionerArg,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:

@@ -2,12 +2,13 @@
 //!
 //! If the cluster is unreachable, its conditions are not met yet.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::options::Deadline;
 use kr_ops::condition::Condition;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
+use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 

@@ -1,11 +1,11 @@
 //! Tests that a dry run fails where the real run is known to fail.
 
+use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 use kr_wire::message::{self, ResponseKind};
 
 use super::Fixture;
 use crate::acls::respond;
-use crate::fake::{Reply, batch};
 
 /// Bit of the operation Describe among the authorized operations.
 const DESCRIBE: i32 = 1 << 8;

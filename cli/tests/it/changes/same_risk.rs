@@ -1,9 +1,9 @@
 //! Tests that the same risk gets the same warning, confirmation and limit, whichever command causes it.
 
+use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 
 use super::Fixture;
-use crate::fake::batch;
 
 const TOO_FEW_REPLICAS: &str = "fewer than min.insync.replicas=";
 

@@ -4,12 +4,12 @@ use std::fs;
 use std::io::Write;
 use std::process::Stdio;
 
+use kr_test_support::fake::{FakeCluster, Reply};
 use kr_wire::error_code::ErrorCode;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{cluster, stdin};
-use crate::fake::{FakeCluster, Reply};
 use crate::{kr_on, kr_with, process};
 
 struct Files(TempDir);

@@ -1,11 +1,11 @@
 //! Tests that `kr consume` says what it leaves out, and `kr produce` what it does not know.
 
 use bytes::Bytes;
+use kr_test_support::fake::{FakeCluster, Reply, Seen, batch};
 use kr_wire::compression::Codec;
 use kr_wire::message::{self, ResponseKind};
 
 use super::{cluster, stdin};
-use crate::fake::{FakeCluster, Reply, Seen, batch};
 use crate::{Setting, kr_on, kr_with};
 
 /// Position of the body in a response with a flexible header.

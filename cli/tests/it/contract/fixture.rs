@@ -5,6 +5,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use kr_test_support::fake::{FakeCluster, FakeState, batch};
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Uuid;
@@ -12,7 +13,6 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::*;
 
 use crate::acls::{request, respond};
-use crate::fake::{FakeCluster, FakeState, batch};
 
 /// APIs that the shared fake cluster does not support.
 const EXTRA_APIS: [i16; 21] =

@@ -4,10 +4,13 @@
 //! The first responses are valid, so that each command sends its own requests. The tests of the client cover an invalid
 //! first response and passwords that require millions of iterations.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use super::super::fake::{Reply, Seen};
+use kr_test_support::fake::{Reply, Seen};
+
 use super::super::{Ran, Setting};
 use super::rows::{Effect, Row};
 use super::{TestRun, check_rule, check_rule_with_workers, cluster_commands, has_json_output};
@@ -61,6 +64,7 @@ fn with_malicious_text(mut answer: Vec<u8>) -> Vec<u8> {
 
 #[test]
 fn responses_cannot_affect_the_terminal() {
+    let showing = Mutex::new(BTreeSet::new());
     check_rule(cluster_commands(), |row| {
         let forms: &[&[&str]] = match row.effect {
             Effect::Reads if has_json_output(row.leaf) => {
@@ -84,9 +88,16 @@ fn responses_cannot_affect_the_terminal() {
             if !stdout.chars().chain(stderr.chars()).all(is_harmless) {
                 return Err(format!("{form:?}: {stdout:?}\n{stderr:?}"));
             }
+            if stdout.contains("[2J") {
+                showing.lock().unwrap().insert(row.leaf);
+            }
         }
         Ok(())
     });
+    let showing = showing.into_inner().unwrap();
+    for leaf in ["acl list", "cluster info", "group describe", "logdir list", "topic config get"] {
+        assert!(showing.contains(leaf), "the text did not reach `kr {leaf}`, only {showing:?}");
+    }
 }
 
 /// Runs the program in its own process with a memory limit. `spoil` modifies each response.

@@ -16,10 +16,10 @@ use std::sync::Mutex;
 
 use kr::tree;
 use kr_client::safety::Operation;
+use kr_test_support::fake::FakeCluster;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::fake::FakeCluster;
 use super::{Ran, Setting, run_in};
 use fixture::ChangePolicy;
 use rows::{Effect, ROWS, Row, TESTED_ELSEWHERE, UNMET};

@@ -1,6 +1,7 @@
 //! Rules for names that a shell or a spreadsheet would run: they stay text in everything that commands print.
 
-use super::super::fake::Reply;
+use kr_test_support::fake::Reply;
+
 use super::rows::{Effect, Row};
 use super::{TestRun, check_rule, cluster_commands, has_json_output};
 

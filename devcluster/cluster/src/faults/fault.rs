@@ -16,7 +16,7 @@ use crate::status::Action;
 pub enum Fault {
     /// Ends or freezes nodes.
     Process {
-        /// What happens to them.
+        /// Action on these nodes.
         action: Action,
         /// Nodes.
         targets: Vec<Target>,

@@ -299,5 +299,4 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 #[cfg(test)]
-#[path = "real_tests.rs"]
 mod tests;

@@ -1,7 +1,9 @@
 //! Common deadline for all calls of a client.
 
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 /// Minimum time for a response. Without any time, even a response that has already arrived would be ignored.
 const MIN_WAIT: Duration = Duration::from_millis(1);

@@ -6,11 +6,11 @@ use std::time::Duration;
 use kr_client::admin::{ConfigTarget, NewTopic, TopicPartition};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Error, ErrorCode, Options};
+use kr_test_support::fake::{FakeCluster, Reply, Seen};
 use kr_wire::ids::PartitionId;
 use kr_wire::message::{self, ResponseKind};
 use kr_wire::messages::*;
 
-use super::fake::{FakeCluster, Reply, Seen};
 use super::{connect, options};
 
 fn respond(seen: &Seen<'_>, response: ResponseKind) -> Reply {

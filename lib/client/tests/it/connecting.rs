@@ -1,18 +1,15 @@
 //! Tests of bootstrapping and API version negotiation.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::options::Deadline;
 use kr_client::{Client, Error, ErrorClass, Options};
+use kr_test_support::fake::{FakeCluster, Reply};
+use kr_test_support::machine::CLOSED_ADDRESS;
 use kr_wire::ids::NodeId;
+use tokio::time::Instant;
 
-use super::fake::{FakeCluster, Reply};
 use super::{connect, options};
-
-/// Returns a port on which no process listens.
-fn closed_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
-}
 
 #[tokio::test]
 async fn bootstrap_uses_the_first_broker_that_responds() {
@@ -28,7 +25,7 @@ async fn bootstrap_uses_the_first_broker_that_responds() {
 async fn unreachable_brokers_are_reported_immediately() {
     let cluster = FakeCluster::start(1);
     let mut options = options(&cluster);
-    let address = format!("127.0.0.1:{}", closed_port());
+    let address = CLOSED_ADDRESS.to_string();
     options.set_bootstrap(&[&address]).unwrap();
     let began = Instant::now();
     let error = Client::connect(options).await.unwrap_err();
@@ -105,4 +102,15 @@ async fn timeout_error_reports_the_configured_timeout() {
     cluster.script(|_, _| Some(Reply::Silence));
     let error = client.describe_quorum().await.unwrap_err();
     assert!(error.to_string().starts_with("timed out after 5s: "), "{error}");
+}
+
+#[tokio::test]
+async fn starved_broker_causes_no_timeout_in_virtual_time() {
+    let cluster = FakeCluster::start(1);
+    let request_timeout = Duration::from_millis(100);
+    cluster.script(move |_, _| {
+        std::thread::sleep(2 * request_timeout);
+        None
+    });
+    Client::connect(Options { request_timeout, ..options(&cluster) }).await.unwrap();
 }

@@ -1,7 +1,7 @@
 //! Tests that consumers read all records in order across leader changes, with and without a group.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::consume::ReadNotice;
@@ -9,12 +9,13 @@ use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, GroupConsumer, GroupEvent, GroupOptions,
     Options, ReadEvent, ReadPlan, StartAt,
 };
+use kr_test_support::fake::{FakeCluster, Reply, batch};
 use kr_wire::compression::Codec;
 use kr_wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, IsolationLevel};
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::message;
+use tokio::time::Instant;
 
-use super::fake::{FakeCluster, Reply, batch};
 use super::{connect, options};
 
 fn topic_partition(partition: i32) -> TopicPartition {

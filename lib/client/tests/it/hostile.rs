@@ -1,11 +1,12 @@
 //! Tests with brokers that send invalid responses or none. Every call must end by its deadline with a clear error, and
 //! must not allocate memory for lengths that a response only claims.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::{Client, Error, Options};
+use kr_test_support::fake::{FakeCluster, Reply, Seen};
+use tokio::time::Instant;
 
-use super::fake::{FakeCluster, Reply, Seen};
 use super::options;
 
 /// Time limit for each test: timeout plus request timeout, with a margin.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, OffsetSpec, TopicPartition};
 use kr_client::tap::{Exchange, Tap};
 use kr_client::{Address, Client, ErrorCode, Route, Topics};
+use kr_test_support::fake::{FakeCluster, Reply, Seen};
 use kr_wire::batch::BatchBuilder;
 use kr_wire::fetch::{FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopicResponse, SnapshotId};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
@@ -14,7 +15,6 @@ use kr_wire::message::{self, RequestKind, StrBytes};
 use kr_wire::messages::*;
 use kr_wire::topic_ref::TopicRef;
 
-use super::fake::{FakeCluster, Reply, Seen};
 use super::{connect, options};
 
 fn serve(cluster: &FakeCluster, keys: &[i16]) {
@@ -94,7 +94,9 @@ async fn replicas_report_log_end_offsets_and_the_leader_reports_the_high_waterma
     {
         let mut state = cluster.state();
         let partition = state.partition("t", 0);
-        partition.append(&super::fake::batch(&["a", "b"], kr_wire::compression::Codec::None)).unwrap();
+        partition
+            .append(&kr_test_support::fake::batch(&["a", "b"], kr_wire::compression::Codec::None))
+            .unwrap();
         partition.ends.insert(2, 1);
     }
     let client = connect(&cluster).await;

@@ -4,7 +4,6 @@ mod admin;
 mod codecs;
 mod connecting;
 mod consuming;
-mod fake;
 mod hostile;
 mod inspecting;
 mod producing;
@@ -13,11 +12,11 @@ mod secure;
 use std::time::Duration;
 
 use kr_client::{Client, Options};
+use kr_test_support::fake::FakeCluster;
 
-use fake::FakeCluster;
-
-/// Returns options with short timeouts.
+/// Returns options with short timeouts, and switches the test to virtual time.
 fn options(cluster: &FakeCluster) -> Options {
+    kr_test_support::clock::start();
     let mut options = Options {
         timeout: Duration::from_secs(5),
         request_timeout: Duration::from_secs(1),

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kr_client::{Client, Error, ErrorCode, NewRecord, Options, Producer, ProducerOptions};
+use kr_test_support::fake::{FakeCluster, Reply};
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
-use super::fake::{FakeCluster, Reply};
 use super::{connect, options};
 
 fn record(topic: &str, value: String) -> NewRecord {

@@ -30,7 +30,7 @@ mod unrecorded;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error, Options};
@@ -38,6 +38,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
+use tokio::time::Instant;
 use tokio::time::{sleep, sleep_until};
 
 use crate::clock::system_time;
@@ -293,10 +294,10 @@ impl Poller {
         Mono::default() + self.began.elapsed()
     }
 
-    fn deadline(&self) -> tokio::time::Instant {
+    fn deadline(&self) -> Instant {
         let next = self.polls.next_deadline(self.now());
         let next = self.unsaid.iter().map(|(due, _)| *due).fold(next, Mono::min);
-        tokio::time::Instant::from_std(self.began + (next - Mono::default()))
+        self.began + (next - Mono::default())
     }
 
     fn stop(&mut self) {

@@ -4,13 +4,14 @@
 //! [`crate::metadata_log`] interprets the records. If the cluster denies access to the log, this is reported once and
 //! the poller continues without it.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::{FollowResult, LogBatch, MetadataFollower, MetadataLeader, MetadataLogResponse};
 use kr_client::{Client, Error, Route};
 use kr_wire::fetch::SnapshotId;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 use tokio::time::{sleep, timeout};
 
 use super::convert;

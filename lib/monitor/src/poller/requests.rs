@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::connection::probe::{self, Step};
@@ -14,6 +14,7 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::MetadataResponse;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tokio::time::timeout;
 
 use super::convert;

@@ -12,6 +12,7 @@ use kr_monitor::event::{Change, Event};
 use kr_monitor::poller::observer::{self, LogMessage};
 use kr_monitor::poller::{self, PollOptions, PollerCommand};
 use kr_monitor::snapshot::{Observation, Source, UnknownReason};
+use kr_test_support::fake::{FakeCluster, Reply, Seen};
 use kr_wire::batch::BatchBuilder;
 use kr_wire::control::{self, ControlRecord, LeaderChange};
 use kr_wire::fetch::{FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopicResponse};
@@ -27,7 +28,6 @@ use kr_wire::topic_ref::TopicRef;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-use super::fake::{FakeCluster, Reply, Seen};
 use super::polling::respond;
 
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);

@@ -9,10 +9,9 @@ use kr_monitor::poller::schedule::Budget;
 use kr_monitor::poller::{self, PollOptions, PollerCommand};
 use kr_monitor::snapshot::Observation;
 use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
+use kr_test_support::fake::FakeCluster;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
-
-use super::fake::FakeCluster;
 
 /// Deadline for the whole test on a slow machine.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(120);

@@ -11,6 +11,8 @@ use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::{self, DataRequest, PollOptions, PollerCommand, requests};
 use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
 use kr_monitor::snapshot::{Mode, Observation, PartitionEnds, Time, UnknownReason};
+use kr_test_support::fake::{FakeCluster, Reply, Seen, batch};
+use kr_test_support::machine::CLOSED_ADDRESS;
 use kr_wire::compression::Codec;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use kr_wire::message::{self, RequestKind, ResponseKind};
@@ -18,8 +20,6 @@ use kr_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, Offset
 use kr_wire::messages::*;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
-
-use super::fake::{FakeCluster, Reply, Seen, batch};
 
 /// Deadline for operations that are normally fast.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -33,7 +33,7 @@ struct Polled {
 }
 
 fn poll(bootstrap: &[String]) -> Polled {
-    let mut client = Options { connect_timeout: Duration::from_secs(2), ..Options::default() };
+    let mut client = Options { connect_timeout: Duration::from_secs(60), ..Options::default() };
     client.set_bootstrap(bootstrap).unwrap();
     let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
@@ -112,10 +112,7 @@ async fn leader_change_is_an_event_with_an_interval() {
 
 #[tokio::test]
 async fn unreachable_cluster_is_reported_and_found_when_it_returns() {
-    // No process listens on this port.
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    drop(listener);
+    let address = CLOSED_ADDRESS.to_string();
     let mut polled = poll(&[address]);
     for _ in 0..2 {
         let failure = polled

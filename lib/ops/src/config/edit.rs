@@ -5,7 +5,7 @@
 //! AlterConfigs replaces all configs at once, and would revert changes that others made in the meantime.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::{
     AlteredConfigs, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
@@ -15,6 +15,7 @@ use kr_client::{Client, Route};
 use kr_collections::CollectMap as _;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
+use tokio::time::Instant;
 
 use super::key_change::{KeyChange, TargetName, add_fallback, lacks_fallback};
 use super::throttle_keys::{DIRECTORY_RATE, RATES};

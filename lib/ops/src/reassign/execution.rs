@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::pin::Pin;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
@@ -14,6 +14,7 @@ use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
+use tokio::time::Instant;
 
 use super::plan::{Move, PlanCluster, RequestedReplicas};
 use super::progress::{self, MoveProgress};

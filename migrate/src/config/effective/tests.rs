@@ -1,4 +1,4 @@
-//! Precedence of settings in each mode. `tests/mutations.rs` compares the rules with the verdicts of Kafka.
+//! Precedence of settings in each mode. `tests/it/mutations.rs` compares the rules with the verdicts of Kafka.
 
 use super::*;
 

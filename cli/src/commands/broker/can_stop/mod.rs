@@ -4,13 +4,14 @@
 //! If anything is unknown, the answer is never yes.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::health::StopEffect;
 use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
+use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 

@@ -4,7 +4,7 @@
 //! arguments, all unhealthy partitions are explained.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
@@ -20,6 +20,7 @@ use kr_ops::topic::measure::config_values;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
 use kr_wire::ids::NodeId;
+use tokio::time::Instant;
 use tokio::time::timeout;
 
 use super::describe::table as replica_table;

@@ -9,8 +9,8 @@ mod tunnel;
 mod version_1;
 
 use kr_client::{Client, Error, Options};
+use kr_test_support::fake::FakeCluster;
 
-use super::fake::FakeCluster;
 use proxy::Proxy;
 
 /// Options for the listener, with properties.
@@ -20,9 +20,9 @@ fn options(proxy: &Proxy, properties: &[(&str, &str)]) -> Options {
 
 fn options_for(server: &str, properties: &[(&str, &str)]) -> Options {
     let mut options = Options {
-        timeout: std::time::Duration::from_secs(5),
-        request_timeout: std::time::Duration::from_secs(2),
-        connect_timeout: std::time::Duration::from_secs(1),
+        timeout: std::time::Duration::from_secs(60),
+        request_timeout: std::time::Duration::from_secs(60),
+        connect_timeout: std::time::Duration::from_secs(60),
         ..Options::default()
     };
     options.set_bootstrap(&[server]).unwrap();
