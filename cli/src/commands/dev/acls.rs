@@ -16,9 +16,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev acls
   kr dev acls --principal billing -o json > acls.json
-  kr dev acls --reset
-
-Start the cluster with --learn-acls, and run your application first. `kr acl add --file acls.json` adds the ACLs to a cluster.";
+  kr dev acls --reset";
 
 /// Maximum number of names in a message.
 const SHOWN_NAMES: usize = 5;

@@ -11,9 +11,7 @@ use crate::dev_clusters::up_error;
 const EXAMPLES: &str = "\
 Examples:
   kr dev add-user billing
-  eval \"$(kr dev env --user billing)\"
-
-A new user has no ACLs; add them with `kr acl add`. A user that exists keeps its credentials.";
+  eval \"$(kr dev env --user billing)\"";
 
 /// Arguments of `kr dev add-user`.
 #[derive(Debug, Args)]

@@ -13,16 +13,11 @@ use crate::commands::prelude::*;
 const SLOW_EXAMPLES: &str = "Examples:
   kr dev slow @follower:orders-0 --delay 50ms
   kr dev slow @rack:a --to @rack:b --delay 20ms
-  kr dev slow all --delay 10ms --for 30s
-
-To delay the requests of clients, use `kr dev fault add`.";
+  kr dev slow all --delay 10ms --for 30s";
 
 const DISK_EXAMPLES: &str = "Examples:
   kr dev fill-disk @leader:orders-0 --for 10s
-  kr dev fail-disk 2 --log-dir 2
-
-As in Apache Kafka, a log directory goes offline at its first error, and a node ends if that is its first directory.
-When the fault ends, such a node is started again.";
+  kr dev fail-disk 2 --log-dir 2";
 
 /// Longest delay of a link. Every timeout of Kafka is shorter.
 const DELAY_MAX: Duration = Duration::from_secs(3600);

@@ -12,9 +12,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev export --to compose
   kr dev export --to properties --data --out kafka
-  kr dev export --to strimzi --name staging
-
-The files can contain passwords and keys, so only you can read them.";
+  kr dev export --to strimzi --name staging";
 
 /// Arguments of `kr dev export`.
 #[derive(Debug, Args)]

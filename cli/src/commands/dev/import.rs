@@ -20,9 +20,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev import -d --name incident broker-1/data broker-2/data broker-3/data
   kr dev import -d --name incident --unsafe broker-2/data
-  kr dev import -d --replace dev-properties
-
-The directories are only read, and the copy never connects to the original nodes.";
+  kr dev import -d --replace dev-properties";
 
 /// Arguments of `kr dev import`.
 #[derive(Debug, Args)]

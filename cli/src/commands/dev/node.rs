@@ -14,34 +14,36 @@ const ADD_EXAMPLES: &str = "\
 Examples:
   kr dev node add
   kr dev node add --id 7 --rack c --set log.retention.ms=1h
-  kr dev node add --roles controller
-
-A new broker has no replicas; move some to it with `kr reassign`. A new controller is an observer until
-`kr quorum add` makes it a voter.";
+  kr dev node add --roles controller";
 
 const REMOVE_EXAMPLES: &str = "\
 Examples:
-  kr dev node remove 4
-
-The node must have no replicas and must not be a voter. Otherwise the error lists the commands to run first.";
+  kr dev node remove 4";
 
 const REPLACE_EXAMPLES: &str = "\
 Examples:
-  kr dev node replace-disk 2 --yes
-
-A broker copies its replicas from the others. A voter becomes an observer, because its new directory has another id:
-continue with `kr quorum remove` and `kr quorum add`.";
+  kr dev node replace-disk 2 --yes";
 
 /// Verbs of `kr dev node`.
 #[derive(Debug, Subcommand)]
 pub enum NodeCommand {
     /// Add a broker or a controller
+    ///
+    /// Adds a broker unless you use --roles. A new broker has no replicas; move some to it with
+    /// `kr reassign plan add`. A new controller is an observer until `kr quorum add` makes it a voter.
     #[command(after_help = ADD_EXAMPLES)]
     Add(AddNodeArgs),
     /// Stop and unregister a node, and delete its directories
+    ///
+    /// The node must have no replicas and must not be a voter. Otherwise, the error lists the commands to
+    /// run first. See `kr reassign plan drain` and `kr quorum remove`.
     #[command(after_help = REMOVE_EXAMPLES)]
     Remove(RemoveNodeArgs),
     /// Restart a node with empty directories, as after the loss of its disks
+    ///
+    /// A broker copies its replicas from the others. A voter becomes an observer, because its new directory
+    /// has another id; continue with `kr quorum remove` and `kr quorum add`. Requires --unsafe if records
+    /// or the majority of the quorum would be lost.
     #[command(alias = "wipe", after_help = REPLACE_EXAMPLES)]
     ReplaceDisk(ReplaceDiskArgs),
 }

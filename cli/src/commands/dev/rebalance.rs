@@ -8,13 +8,7 @@ use crate::commands::prelude::*;
 const EXAMPLES: &str = "Examples:
   kr dev rebalance billing
   kr dev rebalance --all
-  kr dev rebalance billing --evict
-
-The members of a classic group must join again. Those of a consumer, share or streams group must give up all their
-partitions or tasks, and are then assigned them again. Members notice it with their next heartbeat.
-
-Members usually get the same partitions again. With --evict, partitions change their owner: one member loses them as
-after a session timeout, and joins again when the others have had them for a second.";
+  kr dev rebalance billing --evict";
 
 /// Arguments of `kr dev rebalance`.
 #[derive(Debug, Args)]

@@ -12,9 +12,7 @@ use crate::dev_clusters::up_error;
 const EXAMPLES: &str = "\
 Examples:
   kr dev renew
-  kr dev renew --wrong-certificate expired
-
-Established connections stay open. The authority and the certificates of clients do not change.";
+  kr dev renew --wrong-certificate expired";
 
 /// Arguments of `kr dev renew`.
 #[derive(Debug, Args)]

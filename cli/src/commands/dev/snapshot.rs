@@ -25,31 +25,40 @@ const SAVE_EXAMPLES: &str = "\
 Examples:
   kr dev snapshot save seeded
   kr dev run --snapshot seeded -- cargo test
-  kr dev up -d --name second --snapshot seeded
-
-A running cluster does not answer while its files are copied, and then continues.";
+  kr dev up -d --name second --snapshot seeded";
 
 const RESTORE_EXAMPLES: &str = "\
 Examples:
   kr dev snapshot restore seeded --yes
-  kr dev snapshot restore seeded --name second
-
-The cluster then runs in the background. One that exists keeps its id and its ports; a new one gets free ports.";
+  kr dev snapshot restore seeded --name second";
 
 /// Verbs of `kr dev snapshot`.
 #[derive(Debug, Subcommand)]
 pub enum SnapshotCommand {
     /// Save the nodes, settings and data of a running or stopped cluster under a name
+    ///
+    /// A running cluster does not respond while its files are copied, and then continues. Stop your
+    /// consumers first; otherwise, after `kr dev snapshot restore`, new members wait until the old sessions
+    /// expire.
     #[command(after_help = SAVE_EXAMPLES)]
     Save(OneSnapshotArgs),
     /// Give a cluster the state of a snapshot, and start it
+    ///
+    /// Replaces all data of an existing cluster after confirmation, but keeps its id and ports. A new
+    /// cluster gets free ports. The cluster then runs in the background until `kr dev down`.
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(OneSnapshotArgs),
     /// List the snapshots
+    ///
+    /// Shows the snapshots of all your local clusters, with their size and the time they were saved. Start
+    /// a cluster from one with `kr dev snapshot restore`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr dev snapshot list")]
     List,
     /// Delete snapshots; clusters that began with them keep their data
+    ///
+    /// Asks for confirmation, and cannot be undone. If one of the names is unknown, nothing is deleted.
+    /// Find the names with `kr dev snapshot list`.
     #[command(after_help = "Examples:\n  kr dev snapshot delete seeded")]
     Delete(DeleteSnapshotArgs),
 }

@@ -13,8 +13,7 @@ use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::dev::selector_args::SelectorArgs;
 use crate::commands::prelude::*;
 
-const EXAMPLES: &str = "A rule fires for every selected request until it is removed, unless you limit it.
-
+const EXAMPLES: &str = "\
 Examples:
   kr dev fault add --api Produce --topic orders --close after --once
   kr dev fault add --api Produce --topic orders --partition 0 --error NOT_ENOUGH_REPLICAS --times 3

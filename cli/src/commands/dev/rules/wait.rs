@@ -12,8 +12,7 @@ use crate::commands::prelude::*;
 /// Time to wait without `--timeout`.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-const EXAMPLES: &str = "Waits for up to 30s, or for the time in --timeout.
-
+const EXAMPLES: &str = "\
 Examples:
   kr dev fault wait
   kr dev fault wait 2 --hits 10 --timeout 1m
