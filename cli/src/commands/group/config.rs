@@ -12,12 +12,20 @@ use crate::resource_configs::pairs::{edits, key_value};
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
     /// Show the configs of a group
+    ///
+    /// Shows each value with its source, including defaults, unless you name some keys. Change a value with
+    /// `kr group config set`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr group config get billing")]
     Get(GetArgs),
     /// Set configs of a group
+    ///
+    /// Changes only the keys that you give, and shows their old and new values. Remove an override with
+    /// `kr group config unset`.
     Set(SetArgs),
     /// Remove overrides of a group, so that the default applies again
+    ///
+    /// The other overrides of the group stay. Check the result with `kr group config get`.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr group config unset billing consumer.session.timeout.ms")]
     Unset(UnsetArgs),

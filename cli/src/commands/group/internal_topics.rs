@@ -19,6 +19,10 @@ Examples:
 #[derive(Debug, Subcommand)]
 pub enum InternalTopicsCommand {
     /// Delete internal topics of a Kafka Streams application
+    ///
+    /// Deletes the changelog and repartition topics with all their records; list them with --dry-run. The
+    /// group must have no members. Local state directories and the offsets of input topics stay; reset the
+    /// offsets with `kr group reset`.
     #[command(alias = "rm")]
     Delete(DeleteArgs),
 }

@@ -18,6 +18,9 @@ Examples:
 #[derive(Debug, Subcommand)]
 pub enum MemberCommand {
     /// Remove members from a classic group
+    ///
+    /// The group rebalances without waiting for the sessions of these members to expire. A member that is
+    /// still running joins again. Find the ids with `kr group describe GROUP --section members`.
     #[command(alias = "rm")]
     Remove(RemoveArgs),
 }

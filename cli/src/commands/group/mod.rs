@@ -27,46 +27,104 @@ use crate::selection::names::GroupNames;
 #[derive(Debug, Subcommand)]
 pub enum GroupCommand {
     /// List groups
+    ///
+    /// Lists groups of all types, including those without members. If a broker does not respond, the groups
+    /// of the others are printed and the command fails. For details, use `kr group describe` or
+    /// `kr group lag`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Show state, members, committed offsets and lag of groups
+    ///
+    /// By default, shows a summary and the lag of each partition. Use --section for members and their
+    /// assignments; JSON output always has all sections. If the group makes no progress, use
+    /// `kr group explain`.
     Describe(describe::DescribeArgs),
     /// Show the lag of groups, in records and time
+    ///
+    /// Lag is the distance from the committed offset to the end of a partition. By default, shows all
+    /// groups with one row per topic. --time adds the age of the oldest unread record. To find out why a
+    /// group is behind, use `kr group explain`.
     Lag(lag::LagArgs),
     /// Diagnose groups that are stuck, rebalancing, slow or dead
+    ///
+    /// Observes each group up to three times, by default 6 seconds apart, and prints a verdict with its
+    /// evidence. Exits with 3 if it finds a problem. To see the record at which a group is stuck, use
+    /// `kr group peek`.
     Explain(explain::ExplainArgs),
     /// Show the records around a group's committed offsets
+    ///
+    /// Reads a few records of each partition without joining the group or committing offsets. Records of
+    /// open and aborted transactions are included. To skip a record, use `kr group reset`.
     Peek(peek::PeekArgs),
     /// Reset the committed offsets of consumer groups
+    ///
+    /// Use it to read records again or to skip them. The group must have no members, so stop its consumers
+    /// first. Preview the new offsets with --dry-run, or save the old ones with `kr group export`.
+    /// `kr undo apply` reverts a reset, except for share groups.
     #[command(alias = "reset-offsets")]
     Reset(Box<reset::ResetArgs>),
     /// Export committed offsets to a file
+    ///
+    /// Prints CSV to standard output, in the format that kafka-consumer-groups reads. The group may keep
+    /// running. Restore the offsets with `kr group reset GROUP --to file:FILE`.
     Export(export::ExportArgs),
     /// Create a group with committed offsets
+    ///
+    /// Consumers create their group when they join, so you need this only to choose where they start. It
+    /// fails if the group exists; use `kr group reset` in that case.
     Create(create::CreateArgs),
     /// Copy a group's offsets to another group
+    ///
+    /// The target is created if needed and must have no members; the source may keep running. Existing
+    /// offsets in the same partitions are overwritten, and configs are not copied. For a group in another
+    /// cluster, use `kr copy`.
     Clone(copy::CloneArgs),
     /// Delete groups with their committed offsets
+    ///
+    /// A group must have no members, so stop its consumers first. `kr undo apply` restores the offsets,
+    /// except those of share groups. To delete the offsets of only some topics, use
+    /// `kr group offsets delete`.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
     /// Delete committed offsets
+    ///
+    /// Use it to clean up after a group has stopped reading a topic. To see offsets, use
+    /// `kr group describe`. To change them, use `kr group reset`.
     #[command(subcommand)]
     Offsets(offsets::OffsetsCommand),
     /// Remove members from a group
+    ///
+    /// Removing a dead member frees its partitions before its session expires. List the members with
+    /// `kr group describe GROUP --section members`.
     #[command(subcommand, alias = "members")]
     Member(member::MemberCommand),
     /// Show the topology and tasks of Kafka Streams groups
+    ///
+    /// Lists the source, repartition and changelog topics of each subtopology. Only applications with
+    /// group.protocol=streams report a topology. For the tasks of each member, use
+    /// `kr group describe GROUP --section assignment`.
     Topology(topology::TopologyArgs),
     /// Delete internal topics of Kafka Streams applications
+    ///
+    /// Kafka Streams creates changelog and repartition topics for an application. To process the input
+    /// again from scratch, delete them and reset the offsets with `kr group reset`.
     #[command(subcommand)]
     InternalTopics(internal_topics::InternalTopicsCommand),
     /// Check topic patterns that consumers subscribe with
+    ///
+    /// With the consumer group protocol (KIP-848), brokers evaluate these patterns in RE2 syntax, which
+    /// differs from Java's. Test a pattern with `kr group regex check`.
     #[command(subcommand)]
     Regex(regex::RegexCommand),
     /// Get and set group configs
+    ///
+    /// Group configs, such as consumer.session.timeout.ms, override those of `kr broker config` for one
+    /// group. They require Kafka 4.0 or newer. Members of classic groups choose such settings themselves.
     #[command(subcommand, alias = "configs")]
     Config(config::ConfigCommand),
     /// List groups, or describe the named ones
+    ///
+    /// Runs `kr group list` without names, and `kr group describe` with names.
     #[command(hide = true)]
     Get(GetArgs),
 }

@@ -27,6 +27,9 @@ Examples:
 #[derive(Debug, Subcommand)]
 pub enum OffsetsCommand {
     /// Delete committed offsets of topics that no member reads
+    ///
+    /// The group may keep reading other topics. A share group must have no members, and its offsets can be
+    /// deleted only for whole topics. To delete the group itself, use `kr group delete`.
     #[command(alias = "rm")]
     Delete(DeleteArgs),
 }

@@ -8,6 +8,9 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum RegexCommand {
     /// Check whether brokers accept a topic pattern
+    ///
+    /// Checks the RE2 syntax without connecting to a cluster, and exits with 1 if a pattern is invalid. To
+    /// see the topics that match, use `kr topic list PATTERN --regex`.
     Check(CheckArgs),
 }
 

@@ -8,6 +8,10 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
     /// Show the partition of record keys
+    ///
+    /// By default, hashes the key as Kafka's Java client does; librdkafka and sarama need --partitioner.
+    /// With --partitions, no cluster is needed. To read the records of a key, use
+    /// `kr consume TOPIC --key KEY`.
     Partition(partition::PartitionArgs),
 }
 

@@ -13,20 +13,39 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum PartitionCommand {
     /// List partitions with leaders, replicas and offsets
+    ///
+    /// By default, lists the partitions of all topics except Kafka's internal ones. Find unhealthy ones
+    /// with --under-replicated or --offline, and the cause with `kr partition explain`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Show the state of each replica
+    ///
+    /// Shows the log end offset, size and directory of each replica, and whether it is in sync. To find out
+    /// why a replica is behind, use `kr partition explain`.
     #[command(alias = "get")]
     Describe(describe::DescribeArgs),
     /// Elect leaders
+    ///
+    /// An election makes another replica the leader, and moves no data. To change which replica is the
+    /// preferred leader, use `kr reassign plan leaders`.
     #[command(subcommand, alias = "leader")]
     Leaders(LeadersCommand),
     /// Same as `kr partition leaders elect`
+    ///
+    /// Elects preferred leaders, or any live replica with --unclean. An unclean election can lose records.
     #[command(hide = true)]
     Elect(elect::ElectArgs),
     /// Explain why partitions are under-replicated or have no leader
+    ///
+    /// Measures each replica twice to tell slow replicas from stuck ones, and prints the evidence. Without
+    /// arguments, explains up to 20 unhealthy partitions. Findings do not change the exit code; for a check
+    /// that can fail, use `kr doctor`.
     Explain(explain::ExplainArgs),
     /// Compare the data of replicas, batch by batch
+    ///
+    /// Reads every replica up to the high watermark, so limit large partitions with --last. Exits with 3 if
+    /// replicas differ, and with 1 if some could not be compared. Differences in compacted topics are shown
+    /// but are not an error. To compare only the offsets, use `kr partition describe`.
     Verify(verify::VerifyArgs),
 }
 
@@ -34,6 +53,10 @@ pub enum PartitionCommand {
 #[derive(Debug, Subcommand)]
 pub enum LeadersCommand {
     /// Elect preferred leaders, or any live replica with --unclean
+    ///
+    /// Use --preferred to give a broker its leaders back after a restart. Partitions that need no election
+    /// stay unchanged. An unclean election can lose acknowledged records, so run `kr partition explain`
+    /// first.
     Elect(elect::ElectArgs),
 }
 

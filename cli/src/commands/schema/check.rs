@@ -15,9 +15,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr schema check orders-value order.avsc
   kr schema check orders-value order.proto -I proto --level full-transitive
-  git show main:order.avsc | kr schema check - order.avsc
-
-Exits with 3 if the new schema is incompatible. Files alone need no registry.";
+  git show main:order.avsc | kr schema check - order.avsc";
 
 /// Arguments of `kr schema check`.
 #[derive(Debug, Args)]

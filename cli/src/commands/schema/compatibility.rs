@@ -28,12 +28,21 @@ const DEFAULT: &str = "(default)";
 #[derive(Debug, Subcommand)]
 pub enum CompatibilityCommand {
     /// Show the level of a subject, or the default of the registry
+    ///
+    /// For a subject without its own level, shows the one that it inherits. `kr schema compatibility set`
+    /// changes the level, and its help explains each one.
     #[command(alias = "show")]
     #[command(after_help = "Examples:\n  kr schema compatibility get orders-value")]
     Get(GetArgs),
     /// Set the level of a subject, or the default of the registry
+    ///
+    /// The level applies to versions that are registered later; existing ones are not checked again. To try
+    /// a level first, use `kr schema check --level LEVEL`.
     Set(SetArgs),
     /// Let a subject use the default of the registry again
+    ///
+    /// Removes the subject's own level and keeps its schemas. `kr schema compatibility get` shows the level
+    /// that applies afterwards.
     #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "Examples:\n  kr schema compatibility unset orders-value")]
     Unset(UnsetArgs),

@@ -16,9 +16,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr schema diff orders-value
   kr schema diff orders-value@1 orders-value@3
-  kr schema diff orders-value order.avsc
-
-Exits with 3 if the schemas differ.";
+  kr schema diff orders-value order.avsc";
 
 /// Time after which the search for the shortest diff ends with a longer one.
 const SEARCH_LIMIT: Duration = Duration::from_secs(2);

@@ -17,23 +17,45 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum SchemaCommand {
     /// List subjects, or the versions of one
+    ///
+    /// By default, shows the latest version of each subject and omits soft-deleted ones. For the text of a
+    /// schema, use `kr schema show`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Show a schema
+    ///
+    /// Prints the text with its id and references. A subject without @VERSION means its latest version;
+    /// `kr schema list SUBJECT` shows the others. Use --text to save the schema to a file.
     #[command(aliases = ["get", "describe"])]
     Show(show::ShowArgs),
     /// Compare the texts of two schemas
+    ///
+    /// Imports are compared too, but layout and comments are ignored. A single subject is compared with its
+    /// previous version. Exits with 3 if the schemas differ. To test compatibility, use `kr schema check`.
     #[command(alias = "compare")]
     Diff(diff::DiffArgs),
     /// Check that a schema is compatible with earlier ones
+    ///
+    /// Name the new schema last. Exits with 3 if it is incompatible, and shows the fields and readers that
+    /// it breaks. Files alone need no registry. Nothing is registered; use `kr schema register` for that.
     Check(check::CheckArgs),
     /// Register a schema as the next version of a subject
+    ///
+    /// Creates the subject if needed. If the subject already has this schema, no version is added. An
+    /// incompatible schema is rejected; test it first with `kr schema check`.
     #[command(aliases = ["create", "add"])]
     Register(register::RegisterArgs),
     /// Delete subjects or versions
+    ///
+    /// By default, the deletion is soft: existing records can still be decoded, and
+    /// `kr schema list --deleted` shows the versions. --permanent cannot be undone. A version that another
+    /// schema refers to cannot be deleted.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
     /// Get and set compatibility levels
+    ///
+    /// The level decides which changes the registry accepts in a new version. A subject without its own
+    /// level uses the default of the registry. Test a schema against it with `kr schema check`.
     #[command(subcommand, aliases = ["compat", "level"])]
     Compatibility(compatibility::CompatibilityCommand),
 }

@@ -19,34 +19,76 @@ use crate::selection::names::TopicNames;
 #[derive(Debug, Subcommand)]
 pub enum TopicCommand {
     /// List topics
+    ///
+    /// Shows the number of partitions, replication factor and health of each topic. Kafka's internal topics
+    /// are omitted by default. NAME must match exactly unless you add --prefix or --regex. For details, use
+    /// `kr topic describe`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Create topics
+    ///
+    /// The number of partitions and replicas defaults to the settings of the cluster. An existing topic is
+    /// an error unless you use --if-not-exists. To create and update topics from a file, use `kr apply`.
     Create(create::CreateArgs),
     /// Show partitions, offsets and configs of topics
+    ///
+    /// By default, shows a summary, the config overrides, and the leader, replicas and offsets of each
+    /// partition. Use --section for groups, producers and ACLs. For the state of each replica, use
+    /// `kr partition describe`.
     Describe(describe::DescribeArgs),
     /// Delete topics with all their records
+    ///
+    /// Shows what will be lost and asks for confirmation; scripts need --yes. The records cannot be
+    /// restored. To delete records but keep the topic, use `kr topic trim`.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
     /// Add partitions to a topic
+    ///
+    /// COUNT is the new total, not the number to add, and partitions cannot be removed again. Existing
+    /// records stay where they are, but new records with the same key may go to another partition. Preview
+    /// that with `kr key partition`.
     #[command(alias = "add-partition")]
     AddPartitions(add_partitions::AddPartitionsArgs),
     /// Change the replication factor of topics
+    ///
+    /// Starts a reassignment and returns; follow it with `kr reassign status`. With --throttle, it waits
+    /// until the data is copied and then removes the throttle. A lower factor first removes the replicas on
+    /// brokers that are down.
     #[command(aliases = ["set-replication-factor", "alter-replicas"])]
     SetRf(set_rf::SetRfArgs),
     /// Get, set and compare topic configs
+    ///
+    /// A config that is set on a topic overrides the default from `kr broker config`. Times and sizes
+    /// accept units, as in retention.ms=7d.
     #[command(subcommand, alias = "configs")]
     Config(config::ConfigCommand),
     /// Show the latest or earliest offsets, or those at a given time
+    ///
+    /// By default, shows the end offset of each partition, which is one past its last readable record. For
+    /// a time, shows the first offset at or after it. For the committed offsets of a group, use
+    /// `kr group describe`.
     Offsets(offsets::OffsetsArgs),
     /// Delete the oldest records of partitions
+    ///
+    /// Deletes all records before a position, or all records with --to end, and cannot be undone. The
+    /// remaining records keep their offsets. The cleanup.policy of the topic must include delete. Look up
+    /// positions with `kr topic offsets`.
     #[command(alias = "trim-prefix")]
     Trim(trim::TrimArgs),
     /// Show the groups that read topics, with their lag
+    ///
+    /// Includes groups that have committed offsets for the topic but no members. Consumers without a group
+    /// are not listed. For the lag of each partition, use `kr group lag --per-partition`.
     Groups(groups::GroupsArgs),
     /// Show the active idempotent and transactional producers of topics
+    ///
+    /// Shows the producers that the partition leaders remember, with the start of any open transaction.
+    /// They may have disconnected since, and producers without idempotence never appear. To find hanging
+    /// transactions, use `kr txn hung`.
     Producers(producers::ProducersArgs),
     /// List topics, or describe the named ones
+    ///
+    /// Runs `kr topic list` without names, and `kr topic describe` with names.
     #[command(hide = true)]
     Get(GetArgs),
 }

@@ -28,9 +28,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr partition verify orders-0
   kr partition verify -t orders -t payments
-  kr partition verify -t orders --last 100000
-
-Exit code 3 means that replicas differ, and 1 that some could not be compared.";
+  kr partition verify -t orders --last 100000";
 
 /// Arguments of `kr partition verify`.
 #[derive(Debug, Args)]

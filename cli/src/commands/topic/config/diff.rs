@@ -14,9 +14,7 @@ use crate::commands::prelude::*;
 #[command(after_help = "\
 Examples:
   kr topic config diff orders
-  kr topic config diff orders orders-copy
-
-Exit code 3 means that the configs differ.")]
+  kr topic config diff orders orders-copy")]
 pub struct DiffArgs {
     /// Name of the topic
     #[arg(value_name = "TOPIC")]

@@ -15,22 +15,41 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
     /// Show configs, the source of each value, and its default
+    ///
+    /// By default, shows only the configs that are set on the topic. Use --all to include inherited values,
+    /// or -k for single keys. Change a value with `kr topic config set`.
     #[command(aliases = ["list", "ls", "describe", "show"])]
     Get(get::GetArgs),
     /// Set configs: TOPIC.. KEY=VALUE..
+    ///
+    /// Changes only the keys that you give, and shows their old and new values. Times and sizes accept
+    /// units, such as 7d or 1Gi. `kr undo apply` restores the old values, but not records that a shorter
+    /// retention has deleted.
     #[command(after_help = change::SET_EXAMPLES)]
     Set(change::PairArgs),
     /// Remove overrides, so that the default applies again: TOPIC KEY..
+    ///
+    /// The topic inherits the value of the brokers, which can mean a shorter retention. Preview the new
+    /// values with --dry-run or `kr topic config diff`.
     #[command(aliases = ["delete", "rm"])]
     Unset(change::UnsetArgs),
     /// Add items to list configs: TOPIC.. KEY=ITEM,..
+    ///
+    /// Keeps the items that a list such as cleanup.policy already has. To replace the whole list, use
+    /// `kr topic config set`.
     #[command(after_help = "Examples:\n  kr topic config append orders cleanup.policy=compact")]
     Append(change::PairArgs),
     /// Remove items from list configs: TOPIC.. KEY=ITEM,..
+    ///
+    /// Keeps the other items of a list such as cleanup.policy. To remove the whole override, use
+    /// `kr topic config unset`.
     #[command(alias = "remove")]
     #[command(after_help = "Examples:\n  kr topic config subtract orders cleanup.policy=delete")]
     Subtract(change::PairArgs),
     /// Compare the configs of a topic with the defaults or another topic
+    ///
+    /// Compares only the keys that are set on one of the topics. Exits with 3 if their values differ. To
+    /// compare the topics of two clusters, use `kr diff`.
     Diff(diff::DiffArgs),
 }
 
