@@ -61,6 +61,9 @@ Examples:
   kr context add prod -b broker-1:9092";
 
 /// Run a local Kafka cluster and administer any other
+///
+/// Start a local cluster with `kr dev up`, or connect to any Kafka cluster with -b HOST:PORT.
+/// `kr context add` saves a connection under a name, which -c selects.
 #[derive(Debug, Parser)]
 #[command(name = "kr", version, about, max_term_width = 100, arg_required_else_help = true)]
 #[command(disable_help_subcommand = true, propagate_version = false, after_help = EXAMPLES)]
@@ -75,113 +78,260 @@ pub struct Cli {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run a local Kafka cluster and inject faults
+    ///
+    /// A local cluster needs neither Java nor Docker, and Kafka clients connect to it as usual. Start one
+    /// with `kr dev up`, or give a test run its own with `kr dev run`. Several clusters can run at once;
+    /// select one with --name.
     #[command(subcommand)]
     Dev(dev::DevCommand),
     /// Create, list, describe, configure and delete topics
+    ///
+    /// Most verbs take several topics, and read the names as patterns with --regex or --prefix. Preview a
+    /// change with --dry-run. To write and read records, use `kr produce` and `kr consume`.
     #[command(subcommand, aliases = ["topics", "t"])]
     Topic(TopicOrRecordsCommand),
     /// List and describe consumer groups, show their lag, reset their offsets
+    ///
+    /// Works with classic, consumer, share and streams groups. Start with `kr group lag` to see how far
+    /// they are behind, and `kr group explain` to find out why. A group must have no members before you can
+    /// reset or delete it.
     #[command(subcommand, aliases = ["groups", "g"])]
     Group(group::GroupCommand),
     /// List and describe partitions, elect leaders, compare replicas
+    ///
+    /// Partitions are written as TOPIC-NUMBER, such as orders-0. To add partitions, use
+    /// `kr topic add-partitions`. To move their replicas, use `kr reassign`.
     #[command(subcommand, aliases = ["partitions", "p"])]
     Partition(partition::PartitionCommand),
     /// Write records to a topic from standard input or files
+    ///
+    /// By default, each line becomes the value of one record, and all in-sync replicas must acknowledge it.
+    /// Keys select their partitions as in Kafka's Java client. Use -K to split each line into key and
+    /// value, or -J to read the JSON that `kr consume` prints.
     Produce(produce::ProduceArgs),
     /// Read records from topics
+    ///
+    /// By default, prints the values from the oldest record to the current end, and exits. Records of open
+    /// and aborted transactions are left out. With -g it joins a consumer group, but commits offsets only
+    /// with --commit. To wait for new records, use --follow or `kr tail`.
     Consume(consume::ConsumeArgs),
     /// Print the last records of topics and keep following
+    ///
+    /// By default, prints the last 10 records of all partitions together, then new ones until you press
+    /// Ctrl-C. Use --tail to start with another number, or -n to print that many and exit. The options are
+    /// those of `kr consume`.
     Tail(consume::ConsumeArgs),
     /// Send dead letters back to their topics, or one record again
+    ///
+    /// Finds the original topic in the headers that Spring, Kafka Connect, Kafka Streams and share groups
+    /// write. Progress is stored in a consumer group, so a second run skips what was sent. Every group that
+    /// reads the original topic gets the record again; `kr topic groups` lists them.
     Resend(resend::ResendArgs),
     /// Copy topics with the offsets of their groups to a cluster or an archive, and back
+    ///
+    /// Creates missing topics, copies their records, and translates the committed offsets. The selected
+    /// cluster is the side that no option names. Repeat the command to resume a copy or to copy new
+    /// records. Exits with 3 if --verify finds differences; to compare configs, use `kr diff`.
     Copy(Box<copy::CopyArgs>),
     /// List, check, register and delete the schemas of a schema registry
+    ///
+    /// Works with Avro, Protobuf and JSON Schema. The registry comes from the context or from
+    /// --schema-registry-url. To use schemas with records, see `kr produce --encode` and
+    /// `kr consume --decode`.
     #[command(subcommand, alias = "schemas")]
     Schema(schema::SchemaCommand),
     /// Show the partition that a record key belongs to
+    ///
+    /// Producers hash the key to choose a partition, and client libraries use different hash functions.
+    /// `kr key partition` computes the result without writing a record.
     #[command(subcommand)]
     Key(key::KeyCommand),
     /// Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
+    ///
+    /// Press ? for the list of keys. The view opens even while the cluster is down, and is recorded for
+    /// --replay unless you use --no-record. Without a terminal, use `kr pulse` for a summary and `kr watch`
+    /// for events.
     Tui(tui::TuiArgs),
     /// Print a summary of the health of the cluster
+    ///
+    /// Shows the data of the first page of `kr tui`: alarms, the quorum, brokers and unhealthy partitions.
+    /// If a group is rebalancing, it is watched for up to 8 seconds. Alarms do not change the exit code;
+    /// for a check that can fail, use `kr doctor`.
     #[command(after_help = pulse::EXAMPLES)]
     Pulse,
     /// Find problems in the cluster and suggest fixes
+    ///
+    /// Changes nothing, and exits with 3 if a finding reaches the severity of --fail-on. Checks whose data
+    /// cannot be read are listed as skipped, with the missing permission, and the command fails. If a group
+    /// is rebalancing, it is watched for up to 8 seconds. For connection problems, use `kr context doctor`.
     Doctor(doctor::DoctorArgs),
     /// Print cluster events as they happen
+    ///
+    /// Prints the events of `kr tui` as lines, such as leader elections, ISR changes and fenced brokers. It
+    /// follows the metadata log if it can, and otherwise polls, which can miss brief changes. It keeps
+    /// running while the cluster is unreachable.
     Watch(watch::WatchArgs),
     /// Compare a cluster with a cluster file, or two clusters
+    ///
+    /// Compares definitions such as topics, configs, ACLs and quotas, but no records. Exits with 3 if there
+    /// are differences. If a part cannot be read, the rest is compared and the command fails. `kr export`
+    /// writes a cluster file, and `kr apply` makes a cluster match it.
     Diff(diff::DiffArgs),
     /// Print the records of Kafka's internal topics in readable form
+    ///
+    /// Shows offset commits, the state of groups and transactions, or the metadata log. By default, reads
+    /// from the oldest record to the current end. Metadata that is only in a snapshot is not shown. For
+    /// other topics, use `kr consume`.
     Decode(decode::DecodeArgs),
     /// Show the brokers, controllers and balance of the cluster
+    ///
+    /// These commands change nothing. Start with `kr cluster info`. For the health of the cluster, use
+    /// `kr pulse` or `kr doctor`.
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
     /// List, describe and configure brokers
+    ///
+    /// Brokers are selected by the ids that `kr broker list` shows. Run `kr broker can-stop` before a
+    /// restart. For the nodes of the metadata quorum, use `kr controller`.
     #[command(subcommand, aliases = ["brokers", "b"])]
     Broker(broker::BrokerCommand),
     /// List controllers and unregister lost ones
+    ///
+    /// A KRaft controller stays registered after it is gone, and can then block feature upgrades. These
+    /// commands find and remove such registrations. To change the voters, use `kr quorum`.
     #[command(subcommand, alias = "controllers")]
     Controller(controller::ControllerCommand),
     /// Show the metadata quorum, add and remove voters
+    ///
+    /// In a KRaft cluster, the voters replicate the metadata log and elect the active controller. Brokers
+    /// and other controllers follow the log as observers. Changing the voters requires kraft.version 1; see
+    /// `kr feature list`.
     #[command(subcommand)]
     Quorum(quorum::QuorumCommand),
     /// Get and set configs of topics, brokers, groups and client metrics
+    ///
+    /// Resources are written as TYPE/NAME, such as topic/orders or broker/1. `kr topic config`,
+    /// `kr broker config` and `kr group config` do the same for one type each.
     #[command(subcommand, alias = "configs")]
     #[command(hide = true)]
     Config(config::ConfigCommand),
     /// Move partitions between brokers
+    ///
+    /// Write a plan with `kr reassign plan`, execute it with `kr reassign run`, and follow it with
+    /// `kr reassign status`. Plans have the JSON format of kafka-reassign-partitions.
     #[command(subcommand)]
     Reassign(reassign::ReassignCommand),
     /// List and remove replication throttles
+    ///
+    /// Throttles are configs of brokers and topics that limit how fast replicas are copied.
+    /// `kr reassign run --throttle` sets them, and an interrupted run can leave them behind. To limit
+    /// clients, use `kr quota`.
     #[command(subcommand)]
     Throttle(throttle::ThrottleCommand),
     /// List log directories and move replicas between them
+    ///
+    /// A broker stores its replicas in one or more log directories, usually one per disk. Use
+    /// `kr logdir list` to see the disk usage. To move replicas to another broker, use `kr reassign`.
     #[command(subcommand, alias = "logdirs")]
     Logdir(logdir::LogdirCommand),
     /// List transactions, find and abort hanging ones
+    ///
+    /// Consumers with read_committed cannot read past an open transaction. `kr txn hung` finds those that
+    /// no coordinator will end. `kr txn terminate` aborts one that its coordinator still knows.
     #[command(subcommand, aliases = ["tx", "transaction", "transactions"])]
     Txn(txn::TxnCommand),
     /// List, upgrade and downgrade features such as metadata.version
+    ///
+    /// Feature levels enable new formats and protocols in the whole cluster. Installing a newer Kafka
+    /// release does not raise them. Once all nodes run it, use `kr feature check` and then
+    /// `kr feature upgrade`.
     #[command(subcommand, alias = "features")]
     Feature(feature::FeatureCommand),
     /// Manage subscriptions to client metrics
+    ///
+    /// A subscription tells matching clients which metrics to push to the brokers, and how often (KIP-714).
+    /// Create one with `kr client-metrics set`. These commands do not show the metrics themselves.
     #[command(subcommand, name = "client-metrics")]
     ClientMetrics(client_metrics::ClientMetricsCommand),
     /// Guide a migration from ZooKeeper to KRaft
+    ///
+    /// These commands check a cluster and write the configs and steps for its migration, but never change
+    /// it. Preview the converted metadata with `kr migrate dry-run`, and begin the migration with
+    /// `kr migrate prepare`.
     #[command(subcommand)]
     Migrate(Box<migrate::MigrateCommand>),
     /// List, add and remove ACLs, and test what they allow
+    ///
+    /// An ACL allows or denies a principal an operation on a resource, and a denial takes precedence. The
+    /// cluster needs an authorizer. Test access with `kr acl can`, or let `kr dev acls` find the ACLs that
+    /// an application needs.
     #[command(subcommand, aliases = ["acls", "a"])]
     Acl(acl::AclCommand),
     /// Manage users with SCRAM credentials
+    ///
+    /// Users who log in with certificates, PLAIN or OAuth are not managed here. Credentials only let a user
+    /// log in; grant access with `kr acl add`.
     #[command(subcommand, aliases = ["users", "u"])]
     User(user::UserCommand),
     /// Create, list, renew and expire delegation tokens
+    ///
+    /// A delegation token lets a client act as the token's owner for a limited time, without the owner's
+    /// credentials. The brokers need delegation.token.secret.key. For passwords, use `kr user`.
     #[command(subcommand, aliases = ["tokens", "delegation-token"])]
     Token(token::TokenCommand),
     /// List, set and remove quotas
+    ///
+    /// Quotas limit the throughput and requests of users and client ids, and the connection rate of IP
+    /// addresses. Each broker enforces them separately. `kr quota effective` shows which ones apply to a
+    /// client.
     #[command(subcommand, aliases = ["quotas", "q"])]
     Quota(quota::QuotaCommand),
     /// Wait until a condition is true
+    ///
+    /// Exits with 0 once all conditions are true, and with 3 after 60 seconds or the time in --timeout. It
+    /// keeps trying while the cluster is unreachable. To follow the changes meanwhile, use `kr watch`.
     Wait(wait::WaitArgs),
     /// Print the topics, ACLs, quotas and users as a cluster file
+    ///
+    /// Prints YAML that `kr apply`, `kr diff` and `kr dev up --file` accept. It contains neither passwords
+    /// nor records; to save records, use `kr copy`. If a section cannot be read, the rest is printed and
+    /// the command fails.
     Export(export::ExportArgs),
     /// Make the cluster match a cluster file
+    ///
+    /// Creates and updates topics, ACLs, quotas and users, and deletes unlisted ones only with --prune.
+    /// Nothing is changed if a part of the plan fails validation. `kr export` writes a cluster file, and
+    /// `kr diff` compares it with the cluster. Strimzi's KafkaTopic and KafkaUser are accepted too.
     Apply(apply::ApplyArgs),
     /// List the changes made from this machine
+    ///
+    /// Shows the last 20 changes to all clusters, newest last; -c or -b selects one cluster. The journal is
+    /// a local file, so it lacks changes made with other tools or by other people. Pass an id to
+    /// `kr undo apply` to revert that change.
     #[command(after_help = "Examples:\n  kr journal\n  kr journal --limit 100")]
     Journal(journal::JournalArgs),
     /// Undo a change from the journal
+    ///
+    /// Find the id of the change with `kr journal`, preview the undo with `kr undo show`, and run it with
+    /// `kr undo apply`. Configs, ACLs, quotas and committed offsets can be restored, but deleted records
+    /// cannot.
     #[command(subcommand)]
     Undo(undo::UndoCommand),
     /// Manage contexts: named clusters with their settings
+    ///
+    /// A context stores the brokers, client properties and safety rules of a cluster. Create one with
+    /// `kr context add`. Select it for one command with -c, or make it the default with `kr context use`.
     #[command(subcommand, alias = "contexts")]
     Context(self::context::ContextCommand),
     /// Print the completion script for a shell
+    ///
+    /// Completes commands and options, and except in Nushell also names such as topics and groups. Install
+    /// it as in the examples, then open a new shell. For manual pages, see `kr man`.
     Completion(completion::CompletionArgs),
     /// Print or install manual pages
+    ///
+    /// Prints the page of one command in roff format, or writes all pages to a directory with --install.
+    /// The pages are generated from the same texts as the help. For shell completion, see `kr completion`.
     Man(man::ManArgs),
 }
 
@@ -191,9 +341,13 @@ pub enum TopicOrRecordsCommand {
     #[command(flatten)]
     Topic(topic::TopicCommand),
     /// Same as `kr produce`
+    ///
+    /// Writes records from standard input or files, by default one per line.
     #[command(hide = true)]
     Produce(produce::ProduceArgs),
     /// Same as `kr consume`
+    ///
+    /// Prints records, by default from the oldest one to the current end.
     #[command(hide = true)]
     Consume(consume::ConsumeArgs),
 }

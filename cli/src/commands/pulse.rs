@@ -35,9 +35,7 @@ pub const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
   kr pulse -o json
-  kr pulse -o prometheus
-
-While a group is rebalancing, the command watches it for up to 8 seconds.";
+  kr pulse -o prometheus";
 
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);

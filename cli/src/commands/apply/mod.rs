@@ -36,10 +36,7 @@ Examples:
   kr apply clusters/prod --prune --yes
   kr apply clusters/prod --prune --plan-out plan.json
   kr apply --plan plan.json --yes
-  kr export -c prod --section topics | kr apply - -c staging
-
-`kr export` writes such a file, and `kr diff FILE` compares it with the cluster. Strimzi's KafkaTopic and KafkaUser are \
-accepted too.";
+  kr export -c prod --section topics | kr apply - -c staging";
 
 /// Arguments of `kr apply`.
 #[derive(Debug, Args)]

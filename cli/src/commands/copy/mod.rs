@@ -25,10 +25,7 @@ Examples:
   kr copy orders --from prod --tail 1000 --no-groups
   kr copy orders --as orders-eu --where 'header(\"region\") == \"eu\"'
   kr copy --regex '.*' --to-archive backup.kra
-  kr copy --from-archive backup.kra --dry-run
-
-The selected cluster is the side that no option names. The same command continues an interrupted copy, and copies what
-is new.";
+  kr copy --from-archive backup.kra --dry-run";
 
 const SIDES: &str = "Source and target";
 const SELECTION: &str = "Selection";

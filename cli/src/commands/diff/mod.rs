@@ -15,9 +15,7 @@ Examples:
   kr diff cluster.yaml -c prod
   kr diff prod staging
   kr diff prod staging --section topics,configs
-  kr diff prod localhost:9092 -o json
-
-Exit code 3 means that there are differences. If a part cannot be read, the rest is compared and the command fails.";
+  kr diff prod localhost:9092 -o json";
 
 /// Arguments of `kr diff`.
 #[derive(Debug, Args)]

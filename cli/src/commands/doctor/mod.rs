@@ -18,10 +18,7 @@ const EXAMPLES: &str = "Examples:
   kr doctor --fail-on warning -o json
   kr doctor --only P01,P02,Q01
   kr doctor -o prometheus
-  kr doctor --list
-
-Checks whose data cannot be read are listed as skipped, with the missing permission, and the command fails.
-While a group is rebalancing, the command watches it for up to 8 seconds.";
+  kr doctor --list";
 
 /// Arguments of `kr doctor`.
 #[derive(Debug, Args)]

@@ -13,9 +13,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr export > cluster.yaml
   kr export --section topics,acls
-  kr export --topic 'billing.*' --user 'billing-*' > billing.yaml
-
-Passwords cannot be read. If a section cannot be read, the rest is printed and the command fails.";
+  kr export --topic 'billing.*' --user 'billing-*' > billing.yaml";
 
 /// Maximum number of failures that are printed. The configs of every topic may be denied.
 const FAILURES_MAX: usize = 10;
