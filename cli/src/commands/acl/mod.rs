@@ -15,19 +15,42 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum AclCommand {
     /// List ACLs
+    ///
+    /// Lists all ACLs unless you give a filter. A resource name matches only the ACLs with exactly that
+    /// name; add --pattern applies to include shorter prefixes and wildcards. To test their combined
+    /// effect, use `kr acl can`.
     #[command(aliases = ["ls", "get"])]
     List(list::ListArgs),
     /// Add ACLs one by one, or all that a producer or consumer needs
+    ///
+    /// Adds an ACL for each combination of principal, operation, resource and host, and skips those that
+    /// exist. If the cluster allows access to resources without ACLs, the first ACL on a resource ends that
+    /// for everyone else. Check the result with `kr acl can`.
     #[command(alias = "create")]
     Add(add::AddArgs),
     /// Remove ACLs
+    ///
+    /// Removes every ACL that matches the filter, so preview it with --dry-run. Unlike in `kr acl list`, a
+    /// resource name matches only literal ACLs unless you add --prefix or --pattern. `kr undo apply`
+    /// restores removed ACLs.
     #[command(aliases = ["rm", "delete"])]
     Remove(remove::RemoveArgs),
     /// Check whether a principal is allowed to do something; exit code 3 if not
+    ///
+    /// Evaluates the ACLs of the cluster and shows the one that decides, without trying the operation. Also
+    /// exits with 3 if the answer is unknown. Super users are always allowed, but this check cannot
+    /// recognize them. To check all principals, use `kr acl who-can`.
     Can(can::CanArgs),
     /// List the principals that are allowed to do something
+    ///
+    /// Shows each principal and host that the ACLs allow or deny, with the ACL that decides. Super users
+    /// are not listed, because brokers do not report them. To check one principal, use `kr acl can`.
     WhoCan(who_can::WhoCanArgs),
     /// Find ACLs without effect and ACLs that allow too much
+    ///
+    /// Reports ACLs that are redundant, overridden by a denial, too broad, unable to match, or for missing
+    /// topics. All findings are warnings, so it exits with 3 only if you lower --fail-on. Remove such ACLs
+    /// with `kr acl remove`.
     #[command(after_help = "Examples:\n  kr acl lint\n  kr acl lint --fail-on warning")]
     Lint(lint::LintArgs),
 }

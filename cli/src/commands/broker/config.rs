@@ -22,26 +22,43 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub enum ConfigCommand {
     /// Show configs and the source of each value
+    ///
+    /// By default, shows only the dynamic overrides of the broker; --all adds defaults and the values from
+    /// server.properties. Brokers do not return the values of secrets. To compare brokers, use
+    /// `kr broker config diff`.
     #[command(aliases = ["list", "ls", "describe"])]
     #[command(after_help = "Examples:\n  kr broker config get 1\n  kr broker config get --default --all")]
     Get(GetArgs),
     /// Set configs while the broker runs: KEY=VALUE..
+    ///
+    /// Changes one broker, or with --default all brokers that have no override of their own. Configs that
+    /// need a restart cannot be set this way. Remove an override with `kr broker config unset`.
     #[command(after_help = "\
 Examples:
   kr broker config set 1 log.cleaner.threads=2
   kr broker config set --default log.retention.ms=7d --dry-run")]
     Set(SetArgs),
     /// Remove overrides, so that the default applies again
+    ///
+    /// The broker falls back to the cluster-wide default, then to its server.properties, then to Kafka's
+    /// default. Check the result with `kr broker config get --all`.
     #[command(aliases = ["delete", "rm"])]
     #[command(after_help = "Examples:\n  kr broker config unset 1 log.cleaner.threads")]
     Unset(UnsetArgs),
     /// Add items to list configs: KEY=ITEM,..
+    ///
+    /// Keeps the items that the list already has. To replace the whole list, use `kr broker config set`.
     #[command(after_help = "Examples:\n  kr broker config append --default log.cleanup.policy=compact")]
     Append(SetArgs),
     /// Remove items from list configs: KEY=ITEM,..
+    ///
+    /// Keeps the other items of the list. To remove the whole override, use `kr broker config unset`.
     #[command(after_help = "Examples:\n  kr broker config subtract --default log.cleanup.policy=compact")]
     Subtract(SetArgs),
     /// Show configs that differ between brokers; exit code 3 if any do
+    ///
+    /// Compares the effective values of all brokers unless you name some. Secrets are not compared, and
+    /// ids, addresses, directories and racks only with --all. To compare two clusters, use `kr diff`.
     #[command(after_help = "Examples:\n  kr broker config diff\n  kr broker config diff 1 2")]
     Diff(DiffArgs),
 }

@@ -14,13 +14,21 @@ const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
 #[derive(Debug, Subcommand)]
 pub enum LoggerCommand {
     /// Show the log level of each logger
+    ///
+    /// Shows all loggers of one broker unless you name some. Change a level with `kr broker logger set`.
     #[command(aliases = ["ls", "get", "describe"])]
     #[command(after_help = "Examples:\n  kr broker logger list 1")]
     List(ListArgs),
     /// Set log levels: LOGGER=LEVEL..
+    ///
+    /// The levels apply at once, and only to this broker. They last until it restarts or you run
+    /// `kr broker logger reset`.
     #[command(after_help = "Examples:\n  kr broker logger set 1 kafka.request.logger=DEBUG")]
     Set(SetArgs),
     /// Reset loggers to the level of the root logger
+    ///
+    /// The root logger's level may differ from the one that a logger had when the broker started. To choose
+    /// a level, use `kr broker logger set`.
     #[command(alias = "unset")]
     #[command(after_help = "Examples:\n  kr broker logger reset 1 kafka.request.logger")]
     Reset(ResetArgs),

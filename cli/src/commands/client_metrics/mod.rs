@@ -9,16 +9,27 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum ClientMetricsCommand {
     /// List subscriptions
+    ///
+    /// Prints only their names. For their settings, use `kr client-metrics describe`.
     #[command(aliases = ["ls", "get"])]
     #[command(after_help = "Examples:\n  kr client-metrics list")]
     List,
     /// Show metrics, interval and client selection of subscriptions
+    ///
+    /// Shows all subscriptions unless you name some, including settings that have their default value.
+    /// Change them with `kr client-metrics set`.
     #[command(after_help = "Examples:\n  kr client-metrics describe slow")]
     Describe(list::DescribeArgs),
     /// Create or change a subscription
+    ///
+    /// Only the settings that you give are changed. A new subscription applies to all clients unless you
+    /// use --match. Check the result with `kr client-metrics describe`.
     #[command(aliases = ["create", "alter"])]
     Set(change::SetArgs),
     /// Delete subscriptions
+    ///
+    /// Removes all configs of each subscription, which deletes it. Find the names with
+    /// `kr client-metrics list`.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr client-metrics delete slow")]
     Delete(change::DeleteArgs),

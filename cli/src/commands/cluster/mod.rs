@@ -12,21 +12,35 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
     /// Show cluster id, controller, brokers and features
+    ///
+    /// Also counts the topics and partitions. In a KRaft cluster, the controller shown is the leader of the
+    /// metadata quorum. For the individual nodes, use `kr broker list` and `kr controller list`.
     #[command(alias = "describe")]
     #[command(after_help = "Examples:\n  kr cluster info\n  kr -c prod cluster info -o json")]
     Info,
     /// Print the cluster id
+    ///
+    /// Prints only the id, for use in scripts. For an overview of the cluster, use `kr cluster info`.
     #[command(alias = "cluster-id")]
     #[command(after_help = "Examples:\n  kr cluster id")]
     Id,
     /// List brokers and controllers, including fenced and lost ones
+    ///
+    /// Combines the nodes of `kr broker list` and `kr controller list`. A ghost is a controller that is
+    /// registered but not part of the quorum.
     #[command(aliases = ["ls", "list-endpoints"])]
     #[command(hide = true)]
     Nodes(nodes::NodesArgs),
     /// List the API versions that brokers support
+    ///
+    /// Shows the range of versions for each broker and API, and the version that kr can use. For feature
+    /// levels such as metadata.version, use `kr feature list`.
     #[command(after_help = "Examples:\n  kr cluster api-versions\n  kr cluster api-versions 1")]
     ApiVersions(api_versions::ApiVersionsArgs),
     /// Show how leaders, replicas and bytes are spread over brokers and racks
+    ///
+    /// Percentages compare each broker or rack with an even distribution, so 100 is a fair share. To
+    /// correct an imbalance, use `kr reassign plan rebalance` or `kr partition leaders elect`.
     #[command(after_help = "Examples:\n  kr cluster balance\n  kr cluster balance --by rack")]
     Balance(balance::BalanceArgs),
 }

@@ -21,16 +21,28 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub enum ConfigCommand {
     /// Show configs and the source of each value
+    ///
+    /// By default, shows only the configs that are set on the resource. Use --all to include defaults and
+    /// inherited values.
     #[command(aliases = ["list", "ls", "describe"])]
     Get(GetArgs),
     /// Set configs: KEY=VALUE..
+    ///
+    /// Changes only the keys that you give, and shows their old and new values. `kr undo apply` reverts the
+    /// change.
     Set(PairArgs),
     /// Remove overrides, so that the default applies again
+    ///
+    /// The resource inherits these configs again. Its other overrides stay.
     #[command(aliases = ["delete", "rm"])]
     Unset(UnsetArgs),
     /// Add items to list configs: KEY=ITEM,..
+    ///
+    /// Keeps the items that the list already has.
     Append(PairArgs),
     /// Remove items from list configs: KEY=ITEM,..
+    ///
+    /// Keeps the other items of the list.
     Subtract(PairArgs),
 }
 

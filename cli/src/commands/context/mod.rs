@@ -22,41 +22,80 @@ use crate::config::{Config, Store};
 #[derive(Debug, Subcommand)]
 pub enum ContextCommand {
     /// List contexts
+    ///
+    /// Shows the contexts of all configuration files that apply in this directory, and marks the current
+    /// one. It does not connect to any cluster. Switch with `kr context use`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr context list")]
     List,
     /// Select the current context
+    ///
+    /// The choice is stored in your configuration file, so it also affects other terminals and scripts. To
+    /// select a context for one command, use -c. `kr context list` shows the names.
     #[command(after_help = "Examples:\n  kr context use prod")]
     Use(current::UseArgs),
     /// Print the name of the current context
+    ///
+    /// Exits with 3 if no context is selected. Select one with `kr context use`, and see its settings with
+    /// `kr context show`.
     #[command(after_help = "Examples:\n  kr context current")]
     Current,
     /// Show the settings of a context
+    ///
+    /// Shows the brokers, client properties and safety rules, and the file that defines them. Secrets are
+    /// hidden or shown as references. Change the settings with `kr context edit`.
     #[command(aliases = ["describe", "get"])]
     #[command(after_help = "Examples:\n  kr context show prod")]
     Show(show::ShowArgs),
     /// Add a context
+    ///
+    /// Stores the brokers and client properties from -b, -X and --command-config under a name. It becomes
+    /// the current context if there is none, or with --use. The connection is not tested; use
+    /// `kr context doctor` for that.
     #[command(alias = "create")]
     Add(edit::AddArgs),
     /// Change a context with options, or in an editor
+    ///
+    /// Takes the same settings as `kr context add`, and keeps those that you do not give. Without options,
+    /// it opens the context as TOML in your editor. Contexts that `kr dev` manages cannot be edited.
     #[command(aliases = ["set", "update"])]
     Edit(edit::EditArgs),
     /// Remove a context
+    ///
+    /// Changes only your configuration file, not the cluster. If one of the names is unknown, nothing is
+    /// removed. The context of a local cluster is removed by `kr dev down --delete`.
     #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "Examples:\n  kr context remove staging")]
     Remove(remove::RemoveArgs),
     /// Rename a context
+    ///
+    /// The context keeps its settings, and the new name must be unused. Contexts that `kr dev` manages
+    /// cannot be renamed.
     #[command(alias = "mv")]
     #[command(after_help = "Examples:\n  kr context rename staging test")]
     Rename(rename::RenameArgs),
     /// Import contexts from a file of another client or tool
+    ///
+    /// Adds a context for each cluster in the file. The contexts refer to the secrets in that file, so keep
+    /// it in place, or copy them with --secrets-to. Test the result with `kr context doctor`.
     Import(import::ImportArgs),
     /// Export a context to a file of another client
+    ///
+    /// Prints client properties for Kafka's Java tools, or for librdkafka and kcat. Secrets are included
+    /// only in a file that you name with --out. For the opposite direction, use `kr context import`.
     Export(export::ExportArgs),
     /// Test a connection step by step: DNS, TCP, TLS, SASL, Kafka
+    ///
+    /// Tests the bootstrap servers, the brokers that they advertise, and the schema registry. Exits with 3
+    /// if it finds a problem, such as a failed step or a certificate that expires within 14 days. To check
+    /// the cluster itself, use `kr doctor`.
     #[command(alias = "check")]
     Doctor(doctor::DoctorArgs),
     /// Accept the .kr.toml file of this project
+    ///
+    /// Looks for the file in this directory and its parents, shows it, and asks for confirmation. Its
+    /// contexts then take precedence over your own; see `kr context list`. You must accept the file again
+    /// whenever it changes.
     #[command(after_help = "Examples:\n  kr context trust")]
     Trust(trust::TrustArgs),
 }

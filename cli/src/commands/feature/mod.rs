@@ -14,22 +14,42 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum FeatureCommand {
     /// List features with their current and supported levels
+    ///
+    /// The supported range is the one that all responding nodes have in common. Raise a level with
+    /// `kr feature upgrade`.
     #[command(aliases = ["ls", "describe", "get"])]
     #[command(after_help = "Examples:\n  kr feature list\n  kr feature list --node 1")]
     List(list::ListArgs),
     /// Raise feature levels to those of a release, or one by one
+    ///
+    /// Some upgrades cannot be reverted, so run `kr feature check` first. With --dry-run, the cluster
+    /// validates the change without making it. --release leaves kraft.version unchanged; raise that feature
+    /// by name.
     Upgrade(change::UpgradeArgs),
     /// Lower feature levels
+    ///
+    /// Level 0 disables a feature. The cluster can refuse a downgrade, for example if metadata would be
+    /// lost; test it with --dry-run. `kr feature list` shows the current levels.
     Downgrade(change::DowngradeArgs),
     /// Show the feature levels of a release
+    ///
+    /// Prints the default levels from a built-in table, without connecting to a cluster. For the levels of
+    /// your cluster, use `kr feature list`.
     #[command(alias = "version-mapping")]
     #[command(after_help = "Examples:\n  kr feature mapping 4.1")]
     Mapping(tables::MappingArgs),
     /// Show what a feature level depends on
+    ///
+    /// Prints the levels of other features that `kr feature upgrade` requires for this one. It uses a
+    /// built-in table and needs no cluster.
     #[command(alias = "feature-dependencies")]
     #[command(after_help = "Examples:\n  kr feature deps eligible.leader.replicas.version=1")]
     Deps(tables::DepsArgs),
     /// Check whether all nodes support a release; exit code 3 if not
+    ///
+    /// Compares the metadata.version of the release with the range that each node supports. Nodes that do
+    /// not respond and controllers that are registered but gone also fail the check. Run it before
+    /// `kr feature upgrade`.
     #[command(after_help = "Examples:\n  kr feature check --to 4.1")]
     Check(check::CheckArgs),
 }

@@ -13,13 +13,22 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum LogdirCommand {
     /// List log directories with their size, or sum them up by broker or topic
+    ///
+    /// By default, shows one row for each directory of every broker that is not fenced. The size of a topic
+    /// includes all its replicas. For single replicas, use `kr logdir describe`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr logdir list\n  kr logdir list --by topic --sort-by bytes:desc")]
     List(list::ListArgs),
     /// Show the replicas in log directories
+    ///
+    /// Shows the directory, size and offset lag of each replica. During `kr logdir move`, a replica appears
+    /// in both its old and its new directory.
     #[command(after_help = "Examples:\n  kr logdir describe 1 --topic orders")]
     Describe(describe::DescribeArgs),
     /// Move replicas to another log directory of the same broker
+    ///
+    /// Returns once the move has started; follow it with `kr logdir describe`. To cancel a move, name the
+    /// directory that the replica is still in. To move replicas to another broker, use `kr reassign`.
     #[command(alias = "mv")]
     #[command(after_help = "Examples:\n  kr logdir move orders-0@1:/data/disk2 --dry-run")]
     Move(move_replicas::MoveArgs),

@@ -14,16 +14,30 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum QuorumCommand {
     /// Show the leader, voters and observers with their lag
+    ///
+    /// The leader is the active controller. Lag is the number of metadata records that a node is behind it,
+    /// and times are measured by its clock. For one row per node in scripts, use `kr quorum replication`.
     #[command(alias = "describe")]
     #[command(after_help = "Examples:\n  kr quorum status")]
     Status,
     /// List all replicas of the metadata log, one per row
+    ///
+    /// Lists the voters and then the observers, with their log end offset, lag and last fetch. For the
+    /// leader epoch and high watermark, use `kr quorum status`.
     #[command(after_help = "Examples:\n  kr quorum replication --watch")]
     Replication,
     /// Promote an observer controller to voter
+    ///
+    /// The controller must be running and appear as an observer in `kr quorum status`. Its directory id and
+    /// address are read from the cluster, so you do not need its configuration file. Requires kraft.version
+    /// 1.
     #[command(alias = "add-controller")]
     Add(add::AddArgs),
     /// Remove a voter from the quorum
+    ///
+    /// Requires kraft.version 1, and --unsafe if the remaining voters would have no working majority. The
+    /// last voter cannot be removed. The controller is not stopped, and stays registered unless you use
+    /// --unregister or `kr controller unregister`.
     #[command(aliases = ["rm", "remove-controller"])]
     #[command(after_help = "Examples:\n  kr quorum remove 3 --dry-run")]
     Remove(remove::RemoveArgs),

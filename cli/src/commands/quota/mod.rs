@@ -11,14 +11,26 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum QuotaCommand {
     /// List quotas
+    ///
+    /// Shows one row per quota. A filter also matches combinations, so --user includes that user's quotas
+    /// for single client ids. To see which ones apply to a client, use `kr quota effective`.
     #[command(aliases = ["ls", "get"])]
     List(list::ListArgs),
     /// Show the quotas set for one user, client id or address
+    ///
+    /// Shows only the quotas of exactly this user, client id, combination of both, or address. To include
+    /// inherited defaults, use `kr quota effective`.
     #[command(after_help = "Examples:\n  kr quota describe --user audit")]
     Describe(list::DescribeArgs),
     /// Set quotas
+    ///
+    /// Changes only the keys that you give. A limit applies per broker, not to the cluster as a whole. A
+    /// local cluster enforces quotas if it is secured or was started with `kr dev up --enforce-quotas`.
     Set(change::SetArgs),
     /// Remove quotas
+    ///
+    /// Keys that are not set are ignored. A default or less specific quota may apply afterwards; check with
+    /// `kr quota effective`.
     #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "\
 Examples:
@@ -26,6 +38,9 @@ Examples:
   kr quota unset --user audit --all")]
     Unset(change::UnsetArgs),
     /// Show the quotas that apply to a client
+    ///
+    /// Follows Kafka's order of precedence among users, client ids and defaults. Shows where each limit is
+    /// set, and which clients share it. Change a limit with `kr quota set`.
     Effective(effective::EffectiveArgs),
 }
 

@@ -14,18 +14,34 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum ReassignCommand {
     /// Create a plan to move replicas; changes nothing
+    ///
+    /// Prints the moves that reach a goal, and the amount of data to copy. The plan is saved only with
+    /// --out. Execute it with `kr reassign run`.
     #[command(subcommand)]
     Plan(plan::PlanCommand),
     /// Show the changes and the progress of a plan
+    ///
+    /// Compares the plan with the cluster, and marks each partition as to do, under way or done. For the
+    /// progress of each new replica, use `kr reassign status`.
     #[command(after_help = "Examples:\n  kr reassign show plan.json")]
     Show(show::ShowArgs),
     /// Execute a plan
+    ///
+    /// By default, moves all partitions at once without a throttle, and waits until they are done. If you
+    /// interrupt the command, the moves that have started continue. Repeat it to resume the plan, or stop
+    /// the moves with `kr reassign cancel`.
     Run(run::RunArgs),
     /// Show running reassignments
+    ///
+    /// Shows the progress of each new replica and possible causes of delay, also for moves that other tools
+    /// started. To wait until all are done, use `kr wait --for reassign=done`.
     #[command(aliases = ["list", "ls"])]
     #[command(after_help = "Examples:\n  kr reassign status --watch")]
     Status,
     /// Cancel reassignments; partitions return to their previous replicas
+    ///
+    /// The new replicas are deleted, but moves that have finished are not reverted. This command leaves
+    /// throttles in place; remove them with `kr throttle clear --stale`.
     #[command(after_help = "Examples:\n  kr reassign cancel plan.json\n  kr reassign cancel --all --dry-run")]
     Cancel(cancel::CancelArgs),
 }

@@ -29,6 +29,9 @@ const EXAMPLES: &str = "Examples:
 #[derive(Debug, Subcommand)]
 pub enum PlanCommand {
     /// Move all replicas off brokers
+    ///
+    /// Use it before you retire brokers; replicas on other brokers stay where they are. Nothing moves until
+    /// you save the plan with --out and pass it to `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Drain {
         /// Brokers to empty: 3, 1-3 or 0,2-4
@@ -41,6 +44,9 @@ pub enum PlanCommand {
         options: PlanOptions,
     },
     /// Move a fair share of replicas to new brokers
+    ///
+    /// Takes the replicas from the brokers with the highest load. Nothing moves until you save the plan
+    /// with --out and pass it to `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Add {
         /// New brokers: 4, 4-6 or 4,6-8
@@ -50,12 +56,18 @@ pub enum PlanCommand {
         options: PlanOptions,
     },
     /// Balance replicas across brokers
+    ///
+    /// Takes replicas from brokers above the average load, measured by count unless you use --by bytes.
+    /// Nothing moves until you save the plan with --out and pass it to `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Rebalance {
         #[command(flatten)]
         options: PlanOptions,
     },
     /// Change the replication factor
+    ///
+    /// Plans to add or remove replicas of the topics in --topic. Save the plan with --out for
+    /// `kr reassign run`, or do both in one step with `kr topic set-rf`.
     #[command(after_help = EXAMPLES)]
     SetRf {
         /// New number of replicas per partition
@@ -65,12 +77,19 @@ pub enum PlanCommand {
         options: PlanOptions,
     },
     /// Spread the replicas of each partition over racks
+    ///
+    /// Replicas that share a rack go to racks that the partition does not use yet. If the brokers have no
+    /// racks, the plan is empty. Nothing moves until you save the plan with --out and pass it to
+    /// `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Racks {
         #[command(flatten)]
         options: PlanOptions,
     },
     /// Balance preferred leaders; moves no data
+    ///
+    /// Only the order of the replicas changes. Save the plan with --out, and execute it with
+    /// `kr reassign run`. Then `kr partition leaders elect` makes the preferred replicas the leaders.
     #[command(after_help = EXAMPLES)]
     Leaders {
         #[command(flatten)]

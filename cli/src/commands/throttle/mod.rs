@@ -9,10 +9,16 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum ThrottleCommand {
     /// List replication throttles
+    ///
+    /// Shows the rate limits of brokers and the throttled replicas of topics. A throttle is stale if no
+    /// running reassignment uses it. Remove those with `kr throttle clear --stale`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr throttle list\n  kr throttle list --stale")]
     List(list::ListArgs),
     /// Remove replication throttles
+    ///
+    /// Use --stale to clean up after an interrupted or cancelled reassignment. With --all, running
+    /// reassignments continue at full speed. `kr throttle list` shows what is set.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr throttle clear --stale")]
     Clear(clear::ClearArgs),

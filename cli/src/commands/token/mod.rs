@@ -14,16 +14,30 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
     /// Create a token; requires a connection with SASL or a client certificate
+    ///
+    /// Prints the id and the secret (HMAC), which clients use as their SCRAM user name and password. Save
+    /// the secret, because `kr token list` does not show it. Renew the token with `kr token renew` before
+    /// it expires.
     #[command(after_help = "Examples:\n  kr token create --max-lifetime 1d")]
     Create(create::CreateArgs),
     /// List tokens
+    ///
+    /// Shows the tokens that you own, may renew or may describe, without their secrets. Pass an id to
+    /// `kr token renew` or `kr token expire`.
     #[command(aliases = ["ls", "describe", "get"])]
     #[command(after_help = "Examples:\n  kr token list --owner User:alice")]
     List(list::ListArgs),
     /// Extend the lifetime of tokens
+    ///
+    /// The period counts from now, so a short one can make a token expire earlier. A token cannot be
+    /// renewed after it has expired, or beyond its maximum lifetime. `kr token list` shows the expiry
+    /// times.
     #[command(after_help = "Examples:\n  kr token renew TOKEN-ID --period 12h")]
     Renew(expiry::RenewArgs),
     /// Expire tokens now or later
+    ///
+    /// Tokens expire at once unless you use --after, and cannot be renewed afterwards. Select them by the
+    /// ids from `kr token list`, or pass a secret with --hmac-stdin.
     #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "Examples:\n  kr token expire TOKEN-ID")]
     Expire(expiry::ExpireArgs),

@@ -15,13 +15,23 @@ use crate::rows::journal::ChangeRow;
 #[derive(Debug, Subcommand)]
 pub enum UndoCommand {
     /// List the changes that can be undone
+    ///
+    /// Shows those entries of `kr journal` that `kr undo apply` can revert.
     #[command(alias = "ls")]
     #[command(hide = true)]
     List,
     /// Show what undoing a change would do
+    ///
+    /// Compares the current values with those in the journal, and changes nothing. The selected cluster
+    /// must be the one that was changed. Find the id with `kr journal`, and revert the change with
+    /// `kr undo apply`.
     #[command(after_help = "Examples:\n  kr undo show last")]
     Show(apply::ShowArgs),
     /// Undo a change
+    ///
+    /// Restores the state before a change in `kr journal`, which also deletes topics that it created. If
+    /// someone has changed the same thing since, it requires --unsafe. If a part cannot be restored, it
+    /// reverts the rest and exits with 1. Preview it with `kr undo show`.
     #[command(after_help = "Examples:\n  kr undo apply last\n  kr undo apply last --dry-run")]
     Apply(apply::ApplyArgs),
 }

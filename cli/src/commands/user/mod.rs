@@ -13,17 +13,29 @@ use crate::commands::prelude::*;
 #[derive(Debug, Subcommand)]
 pub enum UserCommand {
     /// List users with SCRAM credentials
+    ///
+    /// Shows the mechanisms and iterations of each user; passwords cannot be read. For the permissions of a
+    /// user, use `kr acl list --principal NAME`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr user list\n  kr user list alice")]
     List(list::ListArgs),
     /// Show the SCRAM credentials of users
+    ///
+    /// Same as `kr user list`, but requires names.
     #[command(alias = "get")]
     #[command(hide = true)]
     Describe(list::DescribeArgs),
     /// Set the password of a user
+    ///
+    /// Creates the user if needed, and asks for the password unless you use --generate or --password-stdin.
+    /// Only a salted hash is sent to the cluster. Credentials of other mechanisms keep their old password.
+    /// Grant access with `kr acl add`.
     #[command(aliases = ["add", "create"])]
     Set(set::SetArgs),
     /// Delete SCRAM credentials of users
+    ///
+    /// Deletes the credentials of all mechanisms by default, and cannot be undone. The ACLs and quotas of
+    /// the user stay; remove them with `kr acl remove` and `kr quota unset`.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr user delete alice")]
     Delete(delete::DeleteArgs),

@@ -16,10 +16,6 @@ use tokio::time::Instant;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
-Nodes can be stopped if every partition, also of internal topics, keeps min.insync.replicas in-sync replicas, and the
-metadata quorum keeps its majority. The exit code is 0 for yes and 3 for no. It is 4 or 5 if the answer is unknown, because
-a node does not respond or a permission is missing.
-
 Examples:
   kr broker can-stop 2
   kr broker can-stop 1 4 7
