@@ -107,7 +107,7 @@ pub(crate) use published;
 /// Defines and registers item types with the data, table and name of another type: each has its own kind, command, and
 /// text if there are no items.
 macro_rules! published_as {
-    ($item:ident, $table:path: $($(#[$doc:meta])* $name:ident = $kind:literal, $command:literal, $if_empty:literal;)+) => {$(
+    ($item:ident, $table:path: $($(#[$doc:meta])* $name:ident = $kind:literal, $($command:literal)|+, $if_empty:literal;)+) => {$(
         $(#[$doc])*
         #[derive(Debug, Serialize, JsonSchema)]
         #[serde(transparent)]
@@ -131,7 +131,7 @@ macro_rules! published_as {
             }
         }
 
-        published!($name, $command);
+        published!($name, $($command),+);
     )+};
 }
 pub(crate) use published_as;

@@ -95,7 +95,7 @@ pub enum Command {
     /// Works with classic, consumer, share and streams groups. Start with `kr group lag` to see how far
     /// they are behind, and `kr group explain` to find out why. A group must have no members before you can
     /// reset or delete it.
-    #[command(subcommand, aliases = ["groups", "g"])]
+    #[command(subcommand, aliases = ["groups", "g", "consumer-group", "consumer-groups"])]
     Group(group::GroupCommand),
     /// List and describe partitions, elect leaders, compare replicas
     ///
@@ -103,6 +103,12 @@ pub enum Command {
     /// `kr topic add-partitions`. To move their replicas, use `kr reassign`.
     #[command(subcommand, aliases = ["partitions", "p"])]
     Partition(partition::PartitionCommand),
+    /// List, reset, export, import and delete offsets
+    ///
+    /// Each partition has a range of offsets, and each consumer group commits the offset that it reads next.
+    /// Only committed offsets can be changed. For a summary of unread records, use `kr group lag`.
+    #[command(subcommand, alias = "offsets")]
+    Offset(OffsetCommand),
     /// Write records to a topic from standard input or files
     ///
     /// By default, each line becomes the value of one record, and all in-sync replicas must acknowledge it.
@@ -352,6 +358,46 @@ pub enum TopicOrRecordsCommand {
     Consume(consume::ConsumeArgs),
 }
 
+/// Verbs of `kr offset`. Most are also verbs of `kr topic` or `kr group`, whose modules implement them.
+#[derive(Debug, Subcommand)]
+pub enum OffsetCommand {
+    /// List the offsets of topics, or the committed offsets of groups
+    ///
+    /// Shows the end offset of each partition, or the offset at the position in --at. With --group, shows
+    /// the committed offsets with their lag instead, as `kr group lag --per-partition` does. Without TOPIC,
+    /// all topics are listed.
+    #[command(aliases = ["ls", "get"], after_help = OFFSET_LIST_EXAMPLES)]
+    List {
+        #[command(flatten)]
+        of_topics: topic::offsets::OffsetsArgs,
+        /// Show the committed offsets of this group; may be repeated
+        #[arg(short = 'g', long = "group", value_name = "GROUP")]
+        #[arg(conflicts_with_all = ["at", "partitions", "regex", "prefix"])]
+        groups: Vec<String>,
+    },
+    #[command(flatten)]
+    Committed(group::committed::CommittedOffsetCommand),
+}
+
+const OFFSET_LIST_EXAMPLES: &str = "\
+Examples:
+  kr offset list orders
+  kr offset list orders --at earliest,latest -p 0-2
+  kr offset list orders --at -1h -o json
+  kr offset list --group billing";
+
+async fn run_offset(command: OffsetCommand, context: &mut Context) -> Result<Exit, CliError> {
+    match command {
+        OffsetCommand::List { of_topics, groups } if groups.is_empty() => {
+            topic::offsets::run(&of_topics, context).await
+        }
+        OffsetCommand::List { of_topics, groups } => {
+            group::lag::of_partitions(groups, &of_topics.topics, context).await
+        }
+        OffsetCommand::Committed(command) => group::committed::run(command, context).await,
+    }
+}
+
 /// Runs a command.
 pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     let outcome = match command {
@@ -421,6 +467,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Topic(TopicOrRecordsCommand::Topic(command)) => Box::pin(topic::run(command, context)).await,
         Command::Partition(command) => Box::pin(partition::run(command, context)).await,
         Command::Group(command) => Box::pin(group::run(command, context)).await,
+        Command::Offset(command) => Box::pin(run_offset(command, context)).await,
         Command::Broker(command) => Box::pin(broker::run(command, context)).await,
         Command::Config(command) => Box::pin(config::run(command, context)).await,
         Command::ClientMetrics(command) => Box::pin(client_metrics::run(command, context)).await,

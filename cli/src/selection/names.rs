@@ -48,6 +48,11 @@ pub struct GroupNames {
 }
 
 impl GroupNames {
+    /// Creates the list from existing names.
+    pub fn of(names: Vec<String>) -> Self {
+        Self { names, groups: Vec::new() }
+    }
+
     /// Returns all names in order, each once.
     pub fn read(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
         read(self.names.iter().chain(&self.groups), "group", context)

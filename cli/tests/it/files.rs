@@ -188,7 +188,7 @@ fn legacy_code_page_is_rejected_with_the_line() {
     assert!(ran.stderr.contains("line 2 is not UTF-8 (byte 0xe4): save the file as UTF-8"), "{}", ran.page());
 }
 
-/// `kr group reset` accepts the output of `kr group export` in every format.
+/// `kr group reset` accepts the output of `kr offset export` in every format.
 #[test]
 fn exported_offsets_are_read_back() {
     let cluster = cluster();

@@ -90,7 +90,7 @@ fn other_spellings_are_accepted_wherever_their_word_is() {
     };
     for (line, other) in [
         ("kr consume t --partition 0 --limit 1", "kr consume t --partitions 0 --max-messages 1"),
-        ("kr topic offsets t --partition 0", "kr topic offsets t --partitions 0"),
+        ("kr offset list t --partition 0", "kr offset list t --partitions 0"),
         ("kr reassign plan rebalance --topic a,b", "kr reassign plan rebalance --topics a,b"),
         ("kr produce t --transactional-id p", "kr produce t --txn p"),
         ("kr group lag g --per-partition", "kr group lag g --partitions"),

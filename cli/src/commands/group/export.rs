@@ -1,4 +1,4 @@
-//! `kr group export`: writes committed offsets to a file for `kr group reset --to file:FILE` or Apache's
+//! `kr offset export`: writes committed offsets to a file for `kr offset import` or Apache's
 //! `kafka-consumer-groups --from-file`. Only reads.
 
 use std::collections::BTreeMap;
@@ -16,11 +16,11 @@ use crate::output::escape::escape;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr group export billing > offsets.csv
-  kr group export --all-groups > offsets.csv
-  kr group export billing -o json";
+  kr offset export billing > offsets.csv
+  kr offset export --all-groups > offsets.csv
+  kr offset export billing -o json";
 
-/// Arguments of `kr group export`.
+/// Arguments of `kr offset export`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ExportArgs {
@@ -63,9 +63,9 @@ impl Item for ExportedOffsetRow {
     }
 }
 
-published!(ExportedOffsetRow, "group export");
+published!(ExportedOffsetRow, "offset export", "group export");
 
-/// Runs `kr group export`.
+/// Runs `kr offset export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     let names = args.pick.read(context).await?;
     let client = context.client().await?;

@@ -16,6 +16,8 @@ use super::select::{GroupSelection, Pattern};
 use crate::commands::prelude::*;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::rows::lag::{self, LagFields, lag_cell};
+use crate::selection::names::GroupNames;
+use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -124,7 +126,7 @@ impl Item for GroupLag {
     }
 }
 
-published!(GroupLag, "group lag");
+published!(GroupLag, "group lag", "offset list");
 
 fn span_cell(ms: Option<i64>) -> Cell {
     Cell::maybe(ms.map(lag::span))
@@ -240,6 +242,20 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
         report.items.push(GroupLag { shows_partitions: args.partitions, shows_time, ..lag });
     }
     context.show_with_metrics(&report, || metrics(&client, &report.items, args.partitions))
+}
+
+/// Runs `kr offset list --group`.
+pub async fn of_partitions(
+    groups: Vec<String>,
+    topics: &TopicSelection,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let names: Vec<String> = topics.patterns(context)?.into_iter().map(|(name, _)| name).collect();
+    if names.is_empty() && !topics.is_empty() {
+        return context.show(&Report::<GroupLag>::default());
+    }
+    let pick = GroupSelection::of(GroupNames::of(groups));
+    run(&LagArgs { pick, time: false, topics: names, partitions: true }, context).await
 }
 
 /// Returns the metrics of each topic of a group, and those of its partitions if requested.

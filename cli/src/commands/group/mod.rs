@@ -1,6 +1,7 @@
 //! `kr group`: manages classic, consumer (KIP-848), share (KIP-932) and streams (KIP-1071) groups. One file per
 //! subcommand.
 
+pub mod committed;
 mod config;
 mod copy;
 mod create;
@@ -9,7 +10,7 @@ mod describe;
 mod explain;
 mod export;
 mod internal_topics;
-mod lag;
+pub mod lag;
 mod list;
 mod member;
 mod offsets;
@@ -59,14 +60,12 @@ pub enum GroupCommand {
     /// Reset the committed offsets of consumer groups
     ///
     /// Use it to read records again or to skip them. The group must have no members, so stop its consumers
-    /// first. Preview the new offsets with --dry-run, or save the old ones with `kr group export`.
+    /// first. Preview the new offsets with --dry-run, or save the old ones with `kr offset export`.
     /// `kr undo apply` reverts a reset, except for share groups.
     #[command(alias = "reset-offsets")]
     Reset(Box<reset::ResetArgs>),
-    /// Export committed offsets to a file
-    ///
-    /// Prints CSV to standard output, in the format that kafka-consumer-groups reads. The group may keep
-    /// running. Restore the offsets with `kr group reset GROUP --to file:FILE`.
+    /// Same as `kr offset export`
+    #[command(hide = true)]
     Export(export::ExportArgs),
     /// Create a group with committed offsets
     ///
@@ -83,14 +82,11 @@ pub enum GroupCommand {
     ///
     /// A group must have no members, so stop its consumers first. `kr undo apply` restores the offsets,
     /// except those of share groups. To delete the offsets of only some topics, use
-    /// `kr group offsets delete`.
+    /// `kr offset delete`.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
-    /// Delete committed offsets
-    ///
-    /// Use it to clean up after a group has stopped reading a topic. To see offsets, use
-    /// `kr group describe`. To change them, use `kr group reset`.
-    #[command(subcommand)]
+    /// Delete committed offsets, as `kr offset delete` does
+    #[command(subcommand, hide = true)]
     Offsets(offsets::OffsetsCommand),
     /// Remove members from a group
     ///

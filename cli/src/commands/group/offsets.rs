@@ -1,4 +1,4 @@
-//! `kr group offsets delete`: deletes committed offsets of topics that no group member reads.
+//! `kr offset delete`: deletes committed offsets of topics that no group member reads.
 //!
 //! For share groups, only the offsets of complete topics can be deleted, and only while the group has no members
 //! (KIP-932).
@@ -20,21 +20,18 @@ use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr group offsets delete billing --topic orders-old
-  kr group offsets delete billing --topic orders:4-7 --dry-run";
+  kr offset delete billing --topic orders-old
+  kr offset delete billing --topic orders:4-7 --dry-run";
 
 /// Verbs of `kr group offsets`.
 #[derive(Debug, Subcommand)]
 pub enum OffsetsCommand {
-    /// Delete committed offsets of topics that no member reads
-    ///
-    /// The group may keep reading other topics. A share group must have no members, and its offsets can be
-    /// deleted only for whole topics. To delete the group itself, use `kr group delete`.
+    /// Same as `kr offset delete`
     #[command(alias = "rm")]
     Delete(DeleteArgs),
 }
 
-/// Arguments of `kr group offsets delete`.
+/// Arguments of `kr offset delete`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DeleteArgs {
@@ -72,7 +69,7 @@ impl Item for OffsetDeleteRow {
     }
 }
 
-published!(OffsetDeleteRow, "group offsets delete");
+published!(OffsetDeleteRow, "offset delete", "group offsets delete");
 
 /// Runs a subcommand of `kr group offsets`.
 pub async fn run(command: &OffsetsCommand, context: &mut Context) -> Result<Exit, CliError> {
@@ -81,7 +78,8 @@ pub async fn run(command: &OffsetsCommand, context: &mut Context) -> Result<Exit
     }
 }
 
-async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliError> {
+/// Runs `kr offset delete`.
+pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliError> {
     let TopicArgs { topics, all_topics } = &args.topics;
     if topics.is_empty() && !all_topics {
         return Err(CliError::usage("specify a topic")

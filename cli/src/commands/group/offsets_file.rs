@@ -1,11 +1,11 @@
-//! File of committed offsets, as used by Apache's `kafka-consumer-groups` and `kr group export`.
+//! File of committed offsets, as used by Apache's `kafka-consumer-groups` and `kr offset export`.
 //!
 //! ```text
 //! orders,0,120            topic,partition,offset for a single group
 //! billing,orders,0,120    group,topic,partition,offset for several groups
 //! ```
 //! Columns may be separated by commas, semicolons, tabs or blanks. A header row defines their order; unknown columns
-//! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr group export` with `-o json`,
+//! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr offset export` with `-o json`,
 //! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
 use std::collections::BTreeSet;

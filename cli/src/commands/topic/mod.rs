@@ -7,7 +7,7 @@ pub mod delete;
 pub mod describe;
 mod groups;
 pub mod list;
-mod offsets;
+pub mod offsets;
 pub mod producers;
 mod set_rf;
 mod trim;
@@ -62,17 +62,14 @@ pub enum TopicCommand {
     /// accept units, as in retention.ms=7d.
     #[command(subcommand, alias = "configs")]
     Config(config::ConfigCommand),
-    /// Show the latest or earliest offsets, or those at a given time
-    ///
-    /// By default, shows the end offset of each partition, which is one past its last readable record. For
-    /// a time, shows the first offset at or after it. For the committed offsets of a group, use
-    /// `kr group describe`.
+    /// Same as `kr offset list`
+    #[command(hide = true)]
     Offsets(offsets::OffsetsArgs),
     /// Delete the oldest records of partitions
     ///
     /// Deletes all records before a position, or all records with --to end, and cannot be undone. The
     /// remaining records keep their offsets. The cleanup.policy of the topic must include delete. Look up
-    /// positions with `kr topic offsets`.
+    /// positions with `kr offset list`.
     #[command(alias = "trim-prefix")]
     Trim(trim::TrimArgs),
     /// Show the groups that read topics, with their lag

@@ -1,4 +1,4 @@
-//! `kr topic offsets`: shows start and end offsets of partitions, and offsets by time.
+//! `kr offset list`: shows start and end offsets of partitions, and offsets by time.
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
@@ -11,19 +11,11 @@ use kr_wire::fetch::IsolationLevel;
 use crate::commands::prelude::*;
 use crate::selection::topics::TopicSelection;
 
-const EXAMPLES: &str = "\
-Examples:
-  kr topic offsets orders
-  kr topic offsets orders --at earliest,latest,max-timestamp -p 0-2
-  kr topic offsets orders payments --at 2026-01-31T12:00:00Z
-  kr topic offsets 'orders.*' --regex --at -1h -o json";
-
-/// Arguments of `kr topic offsets`.
+/// Arguments of `kr offset list`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
 pub struct OffsetsArgs {
     #[command(flatten)]
-    topics: TopicSelection,
+    pub topics: TopicSelection,
     /// Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC
     /// 3339, now, -1h, or @ and the seconds or milliseconds since 1970
     #[arg(long, value_name = "POSITION", default_value = "latest", value_delimiter = ',')]
@@ -70,7 +62,7 @@ impl Item for TopicOffsetRow {
     }
 }
 
-published!(TopicOffsetRow, "topic offsets");
+published!(TopicOffsetRow, "offset list", "topic offsets");
 
 /// Requested position with its isolation level.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,13 +94,19 @@ impl RequestedOffset {
     }
 }
 
-/// Runs `kr topic offsets`.
+/// Runs `kr offset list`.
 pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let wanted =
         args.at.iter().map(|text| RequestedOffset::read(text, now)).collect::<Result<Vec<_>, _>>()?;
     let mut report = Report::default();
-    let topics = args.topics.find_existing(context, false, &mut report.failures).await?;
+    let topics = if args.topics.is_empty() {
+        let mut all = context.client().await?.list_topics().await?;
+        all.retain(|topic| !topic.is_internal);
+        all
+    } else {
+        args.topics.find_existing(context, false, &mut report.failures).await?
+    };
     report.failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
     let client = context.client().await?;

@@ -83,6 +83,7 @@ impl TestRun {
         let text = match word {
             "{servers}" => return self.servers.clone(),
             "{plan}" => r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]}"#,
+            "{offsets}" => "orders,0,0\n",
             "{client}" => "bootstrap.servers=a:9092\n",
             _ => return word.to_owned(),
         };
@@ -404,5 +405,22 @@ fn subscriptions_can_be_described_and_deleted_without_list_support() {
         test.cluster.state().apis.remove(&74);
         let ran = test.run(&format!("client-metrics {verb}"), args, &[]);
         assert_eq!(ran.code, 0, "{}", ran.page());
+    }
+}
+
+#[test]
+fn offset_prints_the_same_as_the_released_spellings() {
+    for (verb, released) in [
+        ("list orders --at earliest", "topic offsets orders --at earliest"),
+        ("list", "topic offsets --regex .*"),
+        ("list orders --group billing", "consumer-group lag billing --topic orders --per-partition"),
+        ("export billing", "group export billing"),
+        ("reset billing -t orders --to 0 --yes", "group reset billing -t orders --to 0 --yes"),
+        ("import {offsets} billing --yes", "group reset billing -t orders:0 --to 0 --yes"),
+        ("delete billing -t orders --yes", "group offsets delete billing -t orders --yes"),
+    ] {
+        let (new, old) = (TestRun::new().run("offset", verb, &[]), TestRun::new().run(released, "", &[]));
+        assert!(new.code == 0 && new.stdout.contains("orders"), "{verb}: {}", new.page());
+        assert_eq!(new.stdout, old.stdout, "{verb}");
     }
 }

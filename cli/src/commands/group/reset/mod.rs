@@ -27,16 +27,16 @@ use super::offsets_file;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 use crate::input::read_text;
+use crate::selection::names::GroupNames;
 use apply::Words;
 use offset_change::ResetRow;
 
-const EXAMPLES: &str = "\
+pub(super) const EXAMPLES: &str = "\
 Examples:
   kr group reset billing --topic orders --to earliest --dry-run
   kr group reset billing --topic orders:0,3 --to -1h
   kr group reset billing --all-topics --to +1 --yes
   kr group reset billing --to group:billing-old
-  kr group export billing > offsets.csv; kr group reset billing --to file:offsets.csv
   kr group reset --all-groups --topic orders --to 2026-01-31T12:00:00Z --wait-empty 5m";
 
 /// Arguments of `kr group reset`.
@@ -56,6 +56,37 @@ pub struct ResetArgs {
     wait_empty: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+const IMPORT_EXAMPLES: &str = "\
+Examples:
+  kr offset import offsets.csv billing --dry-run
+  kr offset import all-groups.csv --topic orders";
+
+/// Arguments of `kr offset import`, which is a reset to the offsets in a file.
+#[derive(Debug, Args)]
+#[command(after_help = IMPORT_EXAMPLES)]
+pub struct ImportArgs {
+    /// File with the offsets; `-` is standard input
+    #[arg(value_name = "FILE")]
+    file: String,
+    #[command(flatten)]
+    names: GroupNames,
+    /// Only import this topic, or some of its partitions; may be repeated
+    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    topics: Vec<TopicChoice>,
+    /// Wait up to this long for the members of a group to leave
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    wait_empty: Option<Duration>,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+impl From<ImportArgs> for ResetArgs {
+    fn from(ImportArgs { file, names, topics, wait_empty, change }: ImportArgs) -> Self {
+        let topics = TopicArgs { topics, all_topics: false };
+        Self { pick: GroupSelection::of(names), to: format!("file:{file}"), topics, wait_empty, change }
+    }
 }
 
 /// Selection of partitions.
@@ -80,6 +111,9 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     let file = read_file(&target, context)?;
     let names = match named_in(file.as_ref()).filter(|_| args.pick.names.is_empty() && !args.pick.is_many()) {
         Some(names) => names,
+        None if file.is_some() && args.pick.names.is_empty() && !args.pick.is_many() => {
+            return Err(CliError::usage("specify a group: the file has no column for it"));
+        }
         None => args.pick.read(context).await?,
     };
     if let Some(file) = &file {

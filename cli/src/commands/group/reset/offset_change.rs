@@ -39,7 +39,7 @@ fn note(row: &OffsetChange) -> Cell {
 
 published_as! { OffsetChange, table:
     /// A row of `kr group reset`.
-    ResetRow = "kr.group.reset/v1", "group reset", "nothing to set";
+    ResetRow = "kr.group.reset/v1", "group reset" | "offset reset" | "offset import", "nothing to set";
     /// A row of `kr group create`.
     CreateRow = "kr.group.create/v1", "group create", "nothing to set";
     /// A row of `kr group clone`.

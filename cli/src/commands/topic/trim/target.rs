@@ -52,7 +52,7 @@ impl Target {
 struct Document {
     #[serde(default = "first_version")]
     version: Whole<i32>,
-    /// `items` is the name of the field in the output of `kr topic offsets -o json`.
+    /// `items` is the name of the field in the output of `kr offset list -o json`.
     #[serde(alias = "items")]
     partitions: Vec<Line>,
 }
