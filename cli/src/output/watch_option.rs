@@ -15,7 +15,7 @@ pub(crate) const ID: &str = "watch";
 const INTERVAL: &str = "2s";
 
 /// Subcommands that print items but have nothing to watch, or that end only by themselves.
-const NEVER: [&str; 14] = [
+const NEVER: [&str; 15] = [
     "add",
     "edit",
     "env",
@@ -25,6 +25,7 @@ const NEVER: [&str; 14] = [
     "kill",
     "partition",
     "pause",
+    "restart",
     "resume",
     "start",
     "stop",

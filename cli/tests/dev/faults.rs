@@ -196,3 +196,17 @@ fn chaos_kills_all_processes_of_the_command_and_returns_the_exit_code_of_its_las
     assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(7), "order\n"), "{output:?}");
     assert!(text(&output.stderr).contains(": restart 1"), "{output:?}");
 }
+
+#[test]
+fn restart_brings_back_the_nodes_that_it_stopped() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "--port", "0", "--topic", "orders:1:3"]);
+    user.produce("orders", 0..10);
+    let leader = user.item(&["partition", "list", "orders"])["leader"].clone();
+    let restarted = user.item(&["dev", "restart", "@leader:orders-0", "--wait"]);
+    assert_eq!((&restarted["node"], &restarted["changed"]), (&leader, &true.into()));
+    assert_eq!(user.done(&["dev", "restart", "--wait"]).matches("running").count(), 3);
+    assert_eq!(user.consume("orders"), Vec::from_iter(0..10));
+    user.done(&["dev", "pause", "1"]);
+    assert!(user.fails(&["dev", "restart", "1"]).1.contains("paused"));
+}

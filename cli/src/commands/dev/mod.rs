@@ -172,6 +172,15 @@ Examples:
     /// a cluster that is stopped as a whole, use `kr dev up`.
     #[command(after_help = "Examples:\n  kr dev start 2 --wait")]
     Start(NodesArgs),
+    /// Shut nodes down cleanly and start them again
+    ///
+    /// The nodes keep their data and ports, and restart at the same time. For a rolling restart, restart one
+    /// node at a time with --wait. To change the options of a cluster, use `kr dev down` and `kr dev up`.
+    #[command(
+        after_help = "Examples:\n  kr dev restart 2 --wait\n  kr dev restart @controller\n  kr dev restart"
+    )]
+    #[command(mut_arg("targets", |targets| targets.required(false).default_value("all")))]
+    Restart(NodesArgs),
     /// Freeze nodes while their connections stay open
     ///
     /// Simulates a long garbage collection pause: requests get no response, so clients and other nodes time
@@ -304,6 +313,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Stop(args) => process::inject(Action::Stop, args, context).await,
         DevCommand::PowerOff(args) => process::inject(Action::PowerOff, args, context).await,
         DevCommand::Start(args) => process::undo(Action::Start, args, context).await,
+        DevCommand::Restart(args) => process::restart(args, context).await,
         DevCommand::Pause(args) => process::inject(Action::Pause, args, context).await,
         DevCommand::Resume(args) => process::undo(Action::Resume, args, context).await,
         DevCommand::Partition(args) => partition::run(args, context).await,

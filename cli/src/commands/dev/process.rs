@@ -1,4 +1,4 @@
-//! `kr dev kill|stop|power-off|pause|start|resume`: ends, freezes and brings back nodes. Also has the options that all
+//! `kr dev kill|stop|power-off|pause|start|restart|resume`: ends, freezes and brings back nodes. Also has the options that all
 //! commands for faults share.
 
 use std::time::Duration;
@@ -98,6 +98,17 @@ struct Outcome {
 }
 
 impl Outcome {
+    fn report(action: Action, reports: Vec<NodeReport>) -> Report<Self> {
+        outcomes(reports, |NodeReport { node, state, changed, ends_in_ms, lost_bytes, .. }| Self {
+            action,
+            node,
+            state,
+            changed,
+            ends_in_ms,
+            lost_bytes,
+        })
+    }
+
     fn note(&self) -> Cell {
         let lost = self.lost_bytes.map(|bytes| format!("lost {} of unflushed data", human_bytes(bytes)));
         let end = self.ends_in_ms.map(|_| format!("back {}", show_end(self.ends_in_ms)));
@@ -115,7 +126,16 @@ impl Item for Outcome {
     ];
 }
 
-published!(Outcome, "dev kill", "dev stop", "dev power-off", "dev start", "dev pause", "dev resume");
+published!(
+    Outcome,
+    "dev kill",
+    "dev stop",
+    "dev power-off",
+    "dev start",
+    "dev restart",
+    "dev pause",
+    "dev resume"
+);
 
 /// Ends or freezes nodes, and prints the result of each.
 pub async fn inject(action: Action, args: FaultArgs, context: &mut Context) -> Result<Exit, CliError> {
@@ -127,6 +147,24 @@ pub async fn undo(action: Action, args: NodesArgs, context: &mut Context) -> Res
     run(action, args, None, context).await
 }
 
+/// Stops nodes, and starts the same ones again: a target such as `@controller` means another node by then.
+pub async fn restart(args: NodesArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let targets = parse_targets(args.targets.iter().map(String::as_str))?;
+    let remote = running(context, &args.name.name(context)?)?;
+    let act = async |action, targets| {
+        remote.inject(Fault::Process { action, targets }, None).await.map_err(remote_error)
+    };
+    let (stopped, mut reports): (Vec<_>, Vec<_>) =
+        act(Action::Stop, targets).await?.into_iter().partition(|report| report.error.is_none());
+    if !stopped.is_empty() {
+        reports.extend(
+            act(Action::Start, stopped.iter().map(|report| Target::Node(report.node)).collect()).await?,
+        );
+    }
+    args.wait.wait_if_requested(&remote, context).await?;
+    context.show(&Outcome::report(Action::Start, reports))
+}
+
 async fn run(
     action: Action,
     args: NodesArgs,
@@ -136,11 +174,8 @@ async fn run(
     let targets = parse_targets(args.targets.iter().map(String::as_str))?;
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.inject(Fault::Process { action, targets }, duration).await.map_err(remote_error)?;
-    let report = outcomes(reports, |NodeReport { node, state, changed, ends_in_ms, lost_bytes, .. }| {
-        Outcome { action, node, state, changed, ends_in_ms, lost_bytes }
-    });
     args.wait.wait_if_requested(&remote, context).await?;
-    context.show(&report)
+    context.show(&Outcome::report(action, reports))
 }
 
 /// Parses targets. A list of node ids such as `1-3` becomes one target per node.

@@ -74,6 +74,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev power-off", "cli/tests/dev"),
     ("dev rebalance", "cli/tests/dev"),
     ("dev renew", "cli/tests/dev"),
+    ("dev restart", "cli/tests/dev"),
     ("dev resume", "cli/tests/dev"),
     ("dev run", "cli/tests/dev"),
     ("dev slow", "cli/tests/dev"),
