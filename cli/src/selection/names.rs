@@ -1,4 +1,6 @@
 //! Names on the command line: as arguments, with `-t` or `-g`, or as lines of standard input with `-`.
+//!
+//! Empty input selects nothing, so a caller must not take an empty list for all names.
 
 use std::collections::BTreeSet;
 
@@ -74,15 +76,16 @@ fn read<'a>(
     noun: &str,
     context: &mut Context,
 ) -> Result<Vec<String>, CliError> {
+    let mut given = given.peekable();
+    if given.peek().is_none() {
+        return Err(CliError::usage(format!("specify a {noun}")));
+    }
     let mut names: Vec<String> = Vec::new();
     for name in given {
         names.extend(if name == "-" { lines(context)? } else { vec![name.clone()] });
     }
     let mut seen = BTreeSet::new();
     names.retain(|name| seen.insert(name.clone()));
-    if names.is_empty() {
-        return Err(CliError::usage(format!("specify a {noun}")));
-    }
     Ok(names)
 }
 

@@ -116,9 +116,10 @@ async fn of_archive(
         });
     let failures: Vec<Failure> = missing.collect();
     let is_wanted =
-        |name: &str| patterns.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name));
+        |name: &str| args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name));
     let mut source = Source::of_archive(archive, &is_wanted, selection, context).await?;
-    if source.contents.topics.is_empty() && failures.is_empty() {
+    let is_empty_list = patterns.is_empty() && !args.topics.is_empty();
+    if source.contents.topics.is_empty() && failures.is_empty() && !is_empty_list {
         return Err(no_matches());
     }
     source.failures.splice(0..0, failures);

@@ -80,7 +80,7 @@ fn responses_cannot_affect_the_terminal() {
                 _ if is_first_contact(seen) => Reply::Raw(answer),
                 _ => Reply::Raw(with_malicious_text(answer)),
             });
-            let setting = Setting { is_terminal: true, ..Setting::clean() };
+            let setting = Setting { is_terminal: true, ..TestRun::with_input() };
             let ran =
                 test.run_in(setting, row.leaf, row.args, &[consent(row), form, &["--no-color"]].concat());
             let Ran { stdout, stderr, .. } = &ran;

@@ -12,7 +12,7 @@ mod rows;
 mod tables;
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::sync::{LazyLock, Mutex};
 
 use kr::tree;
 use kr_client::safety::Operation;
@@ -20,6 +20,7 @@ use kr_test_support::fake::FakeCluster;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::vocabulary::find;
 use super::{Ran, Setting, run_in};
 use fixture::ChangePolicy;
 use rows::{Effect, ROWS, Row, TESTED_ELSEWHERE, UNMET};
@@ -45,7 +46,11 @@ impl TestRun {
 
     /// Runs a command. Placeholders in its arguments are replaced by files in the home directory.
     fn run(&self, leaf: &str, args: &str, more: &[&str]) -> Ran {
-        self.run_in(Setting::clean(), leaf, args, more)
+        self.run_in(Self::with_input(), leaf, args, more)
+    }
+
+    fn with_input() -> Setting {
+        Setting { stdin: b"a\nb\n".to_vec(), ..Setting::clean() }
     }
 
     fn run_in(&self, setting: Setting, leaf: &str, args: &str, more: &[&str]) -> Ran {
@@ -56,7 +61,7 @@ impl TestRun {
             ("KR_PASSWORD".to_owned(), "geheim".to_owned()),
         ];
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        run_in(Setting { environment, stdin: b"a\nb\n".to_vec(), ..setting }, &words)
+        run_in(Setting { environment, ..setting }, &words)
     }
 
     fn words(&self, leaf: &str, args: &str, more: &[&str]) -> Vec<String> {
@@ -142,11 +147,10 @@ fn cluster_commands() -> impl Iterator<Item = &'static Row> {
     all().filter(|row| row.effect != Effect::Local)
 }
 
+static TREE: LazyLock<clap::Command> = LazyLock::new(tree::full);
+
 fn has_option(leaf: &str, option: &str) -> bool {
-    let root = tree::command();
-    let leaves = tree::leaves(&root);
-    let found = leaves.iter().find(|found| found.path == leaf).expect("the row belongs to a command");
-    found.command.get_arguments().any(|arg| arg.get_id() == option)
+    find(&TREE, leaf).get_arguments().any(|arg| arg.get_id() == option)
 }
 
 fn has_json_output(leaf: &str) -> bool {
@@ -423,4 +427,20 @@ fn offset_prints_the_same_as_the_released_spellings() {
         assert!(new.code == 0 && new.stdout.contains("orders"), "{verb}: {}", new.page());
         assert_eq!(new.stdout, old.stdout, "{verb}");
     }
+}
+
+#[test]
+fn empty_list_on_standard_input_is_nothing_to_do() {
+    let reads_names = |row: &&Row| {
+        let first = find(&TREE, row.leaf).get_positionals().next().and_then(clap::Arg::get_help);
+        first.is_some_and(|help| help.to_string().contains("reads them from standard input"))
+    };
+    check_rule(all().filter(reads_names), |row| {
+        let options = row.args.split(' ').skip_while(|word| !word.starts_with('-'));
+        let more: Vec<&str> = options.chain(["-o", "json"]).collect();
+        let test = TestRun::new();
+        let ran = test.run_in(Setting::clean(), row.leaf, "-", &more);
+        let is_empty = ran.stdout.contains("\"items\": []") && test.writes().is_empty();
+        if ran.code == 0 && is_empty { Ok(()) } else { Err(ran.page()) }
+    });
 }
