@@ -87,3 +87,14 @@ fn up_names_the_command_that_switches_if_other_commands_go_elsewhere() {
     assert!(trusted.expect("kr runs").status.success());
     assert!(warning("first", &[]).contains("`export KR_CONTEXT=first`"));
 }
+
+#[test]
+fn up_warns_if_the_current_context_has_its_address_but_not_its_login() {
+    for (options, is_warned) in [("--secure scram", true), ("", false)] {
+        let (user, port) = (User::new(), super::lasting_port());
+        user.done(&["context", "add", "prod", "--use", "-b", &format!("127.0.0.1:{port}")]);
+        let output = user.kr(&super::words(&format!("dev up -d -n 1 --port {port} {options}")));
+        let has_hint = text(&output.stderr).contains("`kr context use dev`");
+        assert!(output.status.success() && has_hint == is_warned, "{output:?}");
+    }
+}

@@ -14,18 +14,27 @@ use crate::context::Context;
 pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) {
     let global = GlobalArgs { config: context.global.config.clone(), ..GlobalArgs::default() };
     let Ok(next) = Config::load(&global, &context.environment) else { return };
+    let has_address =
+        clusters_at(&next.bootstrap.value, context).is_ok_and(|names| names.contains(&ready.name));
+    let is_secure = next.properties().any(|(key, protocol)| {
+        key == "security.protocol" && !protocol.value.eq_ignore_ascii_case("PLAINTEXT")
+    });
+    let is_own = next
+        .context
+        .as_ref()
+        .is_some_and(|chosen| chosen.value.is_dev && chosen.value.cluster() == ready.name);
+    let has_login = is_own || is_secure == ready.secure.is_some();
     let target = match (next.check(), &next.bootstrap.source, &next.context) {
         (Err(error), ..) => error.message,
-        _ if clusters_at(&next.bootstrap.value, context).is_ok_and(|names| names.contains(&ready.name)) => {
-            return;
-        }
+        _ if has_address && has_login => return,
         (_, ValueSource::Context { name, .. }, Some(chosen)) if chosen.source.is_default() => {
             format!("the current context is \"{name}\"")
         }
         (_, ValueSource::Context { name, .. }, _) => format!("$KR_CONTEXT selects the context \"{name}\""),
         (_, source, _) => format!("{source} selects {}", next.bootstrap.value.join(",")),
     };
-    context.warn(&format!("warning: other commands do not use cluster \"{}\": {target}", ready.name));
+    let problem = if has_address { "have the wrong security settings for" } else { "do not use" };
+    context.warn(&format!("warning: other commands {problem} cluster \"{}\": {target}", ready.name));
     let switch = switch_command(ready, &next, context);
     context.warn(&format!("hint: switch to it with `{switch}`"));
 }
