@@ -80,7 +80,7 @@ pub struct GlobalArgs {
     #[arg(short = 'v', long = "verbose", global = true, action = ArgAction::Count)]
     pub verbose: u8,
 
-    /// Print only errors to stderr
+    /// Print only errors and warnings to stderr
     #[arg(short = 'q', long = "quiet", global = true)]
     pub quiet: bool,
 

@@ -18,7 +18,7 @@ pub mod context;
 pub mod dev_clusters;
 pub mod environment;
 pub mod error;
-mod help;
+pub mod help;
 mod hint;
 pub mod input;
 pub mod io;
@@ -37,6 +37,7 @@ pub mod schemas;
 pub mod selection;
 mod severity;
 mod signals;
+mod split_line;
 mod suggest;
 pub mod topic_deletion;
 pub mod tree;
@@ -75,7 +76,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     if let Some(script) = args.first().and_then(|program| kafka_scripts::Script::named(program)) {
         return script.run(&args[1..], PROGRAM, environment, io);
     }
-    let args = mistyped::help_as_option(args);
+    let args = help::as_option(args);
     if let Some(exit) = complete::respond(&args, &environment, &mut io) {
         return exit;
     }
@@ -97,7 +98,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
 }
 
 fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {
-    let parsed = tree::command()
+    let parsed = tree::full()
         .try_get_matches_from(words)
         .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
     match parsed {
@@ -194,13 +195,32 @@ impl FormatTime for LogTime {
 
 /// Prints help and version to stdout, and usage errors to stderr.
 fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
-    let wanted = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-    let mut text = help::text(error);
+    let words = typed_words(args);
+    let page = || help::page(&tree::full(), &words, io.screen().map(|screen| screen.columns));
+    let (text, is_wanted) = match error.kind() {
+        _ if words.first().is_some_and(|word| word == "options") => (help::shared_options(), true),
+        ErrorKind::DisplayVersion => (error.to_string(), true),
+        ErrorKind::DisplayHelp => (page(), true),
+        ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => (page(), false),
+        _ => (usage_error(error, &words), false),
+    };
+    let stream = if is_wanted { &mut io.stdout } else { &mut io.stderr };
+    // There is nowhere left to report a failure of this stream.
+    let _ = stream.write_all(text.as_bytes()).and_then(|()| stream.flush());
+    if is_wanted { Exit::DONE } else { Exit::USAGE }
+}
+
+/// Returns the words after the name of the program.
+fn typed_words(args: &[OsString]) -> Vec<String> {
+    args.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
+}
+
+fn usage_error(error: &clap::Error, words: &[String]) -> String {
+    let mut text = error.to_string();
     if let Some(cause) = std::error::Error::source(error).filter(|cause| cause.is::<ParseIntError>()) {
         text = text.replace(&cause.to_string(), "use a whole number, such as 1000");
     }
     let is_unknown = matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument);
-    let words: Vec<String> = args.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let similar = || match error.get(ContextKind::InvalidSubcommand) {
         Some(ContextValue::String(unknown)) => mistyped::similar_command(&words, unknown),
         _ => None,
@@ -210,8 +230,5 @@ fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
         let first = text.lines().next().unwrap_or_default();
         text = format!("{first}\nhint: {advice}\n");
     }
-    let stream = if wanted { &mut io.stdout } else { &mut io.stderr };
-    // There is nowhere left to report a failure of this stream.
-    let _ = stream.write_all(text.as_bytes()).and_then(|()| stream.flush());
-    if wanted { Exit::DONE } else { Exit::USAGE }
+    text
 }

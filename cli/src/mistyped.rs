@@ -35,18 +35,9 @@ const OPTIONS: [(&str, &str); 9] = [
     ("-L", "to list topics and brokers, use `kr topic list` and `kr broker list`"),
 ];
 
-/// Turns `kr help topic list` into `kr topic list --help`.
-pub fn help_as_option(mut words: Vec<OsString>) -> Vec<OsString> {
-    if words.get(1).is_some_and(|word| word == "help") {
-        words.remove(1);
-        words.push("--help".into());
-    }
-    words
-}
-
 /// Proposes the command with the most similar name for an unknown one, or the help that lists the commands.
 pub fn similar_command(words: &[String], unknown: &str) -> Option<String> {
-    let root = tree::command();
+    let root = tree::full();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let (command, path, rest) = descend(&root, &words);
     let at = words.len() - rest.len() + rest.iter().position(|word| *word == unknown)?;
@@ -59,7 +50,7 @@ pub fn similar_command(words: &[String], unknown: &str) -> Option<String> {
 
 /// Returns advice for a rejected command line. `words` does not contain the program's name.
 pub fn advice(words: &[String]) -> Option<String> {
-    let root = tree::command();
+    let root = tree::full();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let own = after_global_options(&root, &words);
     if own.first() == Some(&"status") {
@@ -188,18 +179,6 @@ mod tests {
         ] {
             let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
             assert_eq!(advice(&words).as_deref(), Some(wanted), "{line}");
-        }
-    }
-
-    #[test]
-    fn help_command_becomes_an_option() {
-        for (line, wanted) in [
-            ("kr help", "kr --help"),
-            ("kr help topic list", "kr topic list --help"),
-            ("kr consume help", "kr consume help"),
-        ] {
-            let words = help_as_option(line.split(' ').map(OsString::from).collect());
-            assert_eq!(words, wanted.split(' ').map(OsString::from).collect::<Vec<_>>());
         }
     }
 

@@ -7,16 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
-use crate::args::{GLOBAL, GlobalArgs};
+use crate::args::GlobalArgs;
 use crate::commands::{Cli, dev};
-use crate::output::options::{HEADING as OUTPUT, ViewArgs, with_metrics};
+use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::{metrics, watch_option};
-use crate::{help, schemas, vocabulary};
-
-/// Returns the tree for parsing and help. `-h` shows fewer options than `--help`.
-pub fn command() -> Command {
-    for_terminal(full())
-}
+use crate::{schemas, vocabulary};
 
 /// Options that print the version. Prompts and scripts use them often, so they are handled without building the command
 /// tree.
@@ -98,17 +93,16 @@ fn for_line(root: Command, words: &[OsString]) -> Command {
     };
     let root = with_other_names_of_context(root);
     let globals = global_options(&root);
-    let root = root.mut_subcommands(|inner| {
+    root.mut_subcommands(|inner| {
         if !is_named(&inner) {
             return inner;
         }
         let mut path = vec![inner.get_name().to_owned()];
-        for_terminal(finish(inner, &mut path, &globals))
-    });
-    shorten(root)
+        finish(inner, &mut path, &globals)
+    })
 }
 
-/// Returns the tree with the complete help texts, from which the documentation is generated.
+/// Returns the tree with all commands and their common options.
 pub fn full() -> Command {
     let root = with_other_names_of_context(Cli::command());
     let globals = global_options(&root);
@@ -119,9 +113,8 @@ fn global_options(root: &Command) -> Vec<Arg> {
     root.get_arguments().filter(|arg| arg.is_global_set()).cloned().collect()
 }
 
-/// Omits the global options that a command refuses from its help. They are still parsed, so that the command can say
-/// why it refuses them.
-fn hide_refused_options(command: Command, path: &str, globals: &[Arg]) -> Command {
+/// Omits the global options that a command cannot use from its help. They are still parsed, and get a warning.
+fn hide_unused_options(command: Command, path: &str, globals: &[Arg]) -> Command {
     let unused = dev::unused_options(path);
     let is_unused =
         |arg: &&Arg| unused.iter().flat_map(|unused| unused.names).any(|name| arg.get_long() == Some(name));
@@ -155,17 +148,6 @@ fn keep_own_names(command: Command, context: &Arg) -> Command {
     command.mut_subcommands(|inner| keep_own_names(inner, context))
 }
 
-/// Adapts the help of a command and its subcommands to a terminal.
-fn for_terminal(command: Command) -> Command {
-    shorten(command).mut_subcommands(for_terminal)
-}
-
-/// Hides rarely used options from `-h`, and keeps each example on one line.
-fn shorten(command: Command) -> Command {
-    let command = command.mut_args(|arg| if is_rare(&arg) { arg.hide_short_help(true) } else { arg });
-    help::with_unbroken_examples(command)
-}
-
 /// Command without subcommands.
 #[derive(Debug)]
 pub struct Leaf<'a> {
@@ -194,12 +176,8 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
     found
 }
 
-/// Adds what commands have in common: output options, `--watch`, other spellings, and the format of examples.
+/// Adds what commands have in common: output options, `--watch` and other spellings.
 fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command {
-    let command = match command.get_after_help().map(ToString::to_string) {
-        Some(text) => command.after_help(help::titled(&text)),
-        None => command,
-    };
     let command = if command.has_subcommands() {
         command.mut_subcommands(|inner| {
             path.push(inner.get_name().to_owned());
@@ -210,7 +188,7 @@ fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command 
     } else {
         with_output_options(command, path)
     };
-    vocabulary::accept_other_spellings(hide_refused_options(command, &path.join(" "), globals))
+    vocabulary::accept_other_spellings(hide_unused_options(command, &path.join(" "), globals))
 }
 
 /// Adds the output options if the command prints items, and `--watch` if it supports that.
@@ -226,12 +204,6 @@ fn with_output_options(mut command: Command, path: &[String]) -> Command {
     if watch_option::can_be_watched(path, &command) { command.arg(watch_option::arg()) } else { command }
 }
 
-/// Returns true if `-h` hides the option: the common options except the most important ones.
-fn is_rare(arg: &Arg) -> bool {
-    let is_shared = matches!(arg.get_help_heading(), Some(GLOBAL | OUTPUT));
-    is_shared && !matches!(arg.get_short(), Some('b' | 'c' | 'o' | 'w'))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -239,14 +211,14 @@ mod tests {
 
     #[test]
     fn command_tree_is_valid() {
-        command().debug_assert();
+        full().debug_assert();
     }
 
     #[test]
     fn context_accepts_names_of_other_tools_unless_the_command_uses_them() {
         let parse = |args: &[&str]| {
             let matches =
-                command().try_get_matches_from([&["kr"], args].concat()).expect("the command line is valid");
+                full().try_get_matches_from([&["kr"], args].concat()).expect("the command line is valid");
             Cli::from_arg_matches(&matches).expect("the command line is valid").global.context
         };
         for args in [
@@ -262,7 +234,7 @@ mod tests {
 
     #[test]
     fn partial_tree_reports_the_same_errors_as_the_full_tree() {
-        let root = command();
+        let root = full();
         let lines = leaves(&root).into_iter().map(|leaf| leaf.path).chain(
             ["", "t list", "topics", "topik", "-c topic group list", "--context topic dev up", "group lst"]
                 .map(str::to_owned),
@@ -296,7 +268,7 @@ mod tests {
         ] {
             let words: Vec<OsString> = ["kr"].into_iter().chain(line.split(' ')).map(Into::into).collect();
             let (cli, matches) = parse(&words).unwrap_or_else(|error| panic!("{line}: {error}"));
-            let whole = command().try_get_matches_from(&words).expect("the command line is valid");
+            let whole = full().try_get_matches_from(&words).expect("the command line is valid");
             assert_eq!(format!("{cli:?}"), format!("{:?}", Cli::from_arg_matches(&whole).unwrap()), "{line}");
             assert_eq!(matches.subcommand_name(), whole.subcommand_name());
         }
@@ -316,23 +288,8 @@ mod tests {
     }
 
     #[test]
-    fn short_help_omits_options_that_long_help_shows() {
-        let help = |flag: &str| {
-            let args = ["kr", "topic", "list", flag];
-            command().try_get_matches_from(args).expect_err("help is reported as an error").to_string()
-        };
-        let (short, long) = (help("-h"), help("--help"));
-        for option in ["--output", "--bootstrap-server", "Examples:"] {
-            assert!(short.contains(option) && long.contains(option), "{option}");
-        }
-        for option in ["--output-schema", "--command-config", "--no-color"] {
-            assert!(!short.contains(option) && long.contains(option), "{option}");
-        }
-    }
-
-    #[test]
     fn only_commands_that_show_something_can_be_watched() {
-        let root = command();
+        let root = full();
         let watched: Vec<String> = leaves(&root)
             .into_iter()
             .filter(|leaf| leaf.command.get_arguments().any(|arg| arg.get_id() == ID))

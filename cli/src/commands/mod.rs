@@ -56,16 +56,14 @@ use crate::error::{CliError, Exit};
 const EXAMPLES: &str = "\
 Examples:
   kr dev up -d
-  kr topic create orders --partitions 3
-  kr -b broker-1:9092 topic list
-  kr context add prod -b broker-1:9092";
+  kr topic create orders --partitions 3";
 
 /// Run a local Kafka cluster and administer any other
 ///
 /// Start a local cluster with `kr dev up`, or connect to any Kafka cluster with -b HOST:PORT.
 /// `kr context add` saves a connection under a name, which -c selects.
 #[derive(Debug, Parser)]
-#[command(name = "kr", version, about, max_term_width = 100, arg_required_else_help = true)]
+#[command(name = "kr", version, max_term_width = 100, arg_required_else_help = true)]
 #[command(disable_help_subcommand = true, propagate_version = false, after_help = EXAMPLES)]
 pub struct Cli {
     #[command(flatten)]

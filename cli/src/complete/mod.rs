@@ -118,7 +118,7 @@ fn candidates(words: &[String], environment: &Environment) -> Vec<(String, Optio
 /// Returns the command tree, with names from the cluster that the typed words select.
 fn command_for(words: &[String], environment: &Environment) -> Command {
     let typed = TypedCommand::parse(&words[..words.len().saturating_sub(1)], environment);
-    with_names(tree::command(), &mut Vec::new(), &Arc::new(typed))
+    with_names(tree::full(), &mut Vec::new(), &Arc::new(typed))
 }
 
 /// Adds completion to all arguments that expect names.

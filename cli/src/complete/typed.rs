@@ -27,7 +27,7 @@ pub(super) struct TypedCommand {
 impl TypedCommand {
     /// Reads as much of an incomplete command line as possible.
     pub(super) fn parse(words: &[String], environment: &Environment) -> Self {
-        let root = tree::command().ignore_errors(true);
+        let root = tree::full().ignore_errors(true);
         let matches = root.clone().try_get_matches_from(words).unwrap_or_default();
         let (path, arguments) = innermost(&matches);
         let command = path.split(' ').try_fold(&root, |command, word| command.find_subcommand(word));

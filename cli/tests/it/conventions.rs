@@ -37,10 +37,10 @@ fn alternative_flag_names_work_but_are_hidden() {
     ] {
         let words: Vec<&str> = std::iter::once("kr").chain(leaf.split(' ')).collect();
         let typed = words.iter().copied().chain([spelling]).chain(value);
-        let parsed = tree::command().try_get_matches_from(typed);
+        let parsed = tree::full().try_get_matches_from(typed);
         assert!(parsed.is_ok(), "{leaf} {spelling}: {}", parsed.unwrap_err());
         let help = words.iter().copied().chain(["--help"]);
-        let help = tree::command().try_get_matches_from(help).unwrap_err().to_string();
+        let help = tree::full().try_get_matches_from(help).unwrap_err().to_string();
         let is_shown = help.split([' ', ',', '\n']).any(|word| word == spelling);
         assert!(!is_shown, "{spelling} is in the help of {leaf}");
     }

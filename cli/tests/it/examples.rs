@@ -55,7 +55,7 @@ fn examples_of_the_help_are_valid_commands() {
     let wrong: Vec<String> = found
         .iter()
         .filter_map(|(of, line)| {
-            let error = tree::command().try_get_matches_from(words(line)).err()?;
+            let error = tree::full().try_get_matches_from(words(line)).err()?;
             Some(format!("{of}: {line}: {error}"))
         })
         .collect();
@@ -115,7 +115,7 @@ fn matches_in_all_messages(pattern: &str) -> Vec<(String, String)> {
 /// Only a command in backticks gets the options that select the cluster.
 #[test]
 fn commands_that_messages_suggest_are_in_backticks() {
-    let root = tree::command();
+    let root = tree::full();
     let nouns: Vec<&str> = root.get_subcommands().map(Command::get_name).collect();
     let found =
         matches_in_all_messages(&format!(r"(?:\w:|\b(?:run|see|use|with)) (kr (?:{}) .*)", nouns.join("|")));
@@ -128,7 +128,7 @@ fn commands_that_messages_suggest_are_in_backticks() {
 #[test]
 fn commands_in_messages_exist_and_have_these_options() {
     let found = commands_in_all_messages();
-    let mut root = tree::command();
+    let mut root = tree::full();
     let wrong = found.iter().filter_map(|(file, line)| {
         let words = words(line).into_iter().take_while(|word| word != "...");
         let error = root.try_get_matches_from_mut(words).err()?;

@@ -37,7 +37,7 @@ fn every_option_of_apache_kafkas_tools_has_a_row() {
 
 #[test]
 fn every_row_has_a_valid_command_or_a_reason() {
-    let mut command = tree::command();
+    let mut command = tree::full();
     command.build();
     let wrong: BTreeSet<String> = rows()
         .into_iter()
@@ -131,5 +131,5 @@ fn table_is_up_to_date() {
 /// In debug builds, clap also checks that the options of a command have different names.
 #[test]
 fn command_tree_is_consistent() {
-    tree::command().debug_assert();
+    tree::full().debug_assert();
 }

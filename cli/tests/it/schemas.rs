@@ -36,7 +36,7 @@ pub(crate) fn assert_matches_schema(stdout: &str, args: &[&str]) {
 
 #[test]
 fn every_command_with_json_output_publishes_its_schema() {
-    let root = tree::command();
+    let root = tree::full();
     let leaves = tree::leaves(&root);
     let has_form = |leaf: &&tree::Leaf<'_>| {
         !leaf.is_hidden && leaf.command.get_arguments().any(|arg| arg.get_id() == "output_schema")

@@ -15,13 +15,11 @@ fn help_lists_all_commands() {
 #[test]
 fn help_groups_the_commands_with_dev_first() {
     let help = kr(&["--help"]).stdout;
-    for start in
-        ["Commands:\n\n Local cluster\n  dev ", "\n\n Everyday work\n  topic ", "\n\n Setup\n  context "]
-    {
+    for start in ["Commands:\n Everyday work\n  dev ", "\n Health\n  pulse "] {
         assert!(help.contains(start), "{start}\n{help}");
     }
     assert!(!kr(&["topic", "--help"]).stdout.contains("Everyday work"));
-    assert!(kr(&["dev", "--help"]).stdout.contains("\n\n Faults\n  fault "));
+    assert!(kr(&["dev", "--help"]).stdout.contains("\n Faults\n  fault "));
 }
 
 #[test]
@@ -72,16 +70,6 @@ fn number_with_a_unit_or_separator_is_explained() {
 }
 
 #[test]
-fn mistyped_command_with_an_obvious_meaning_gets_a_hint() {
-    insta::assert_snapshot!(kr(&["create", "topic", "orders"]).page(), @r"
-    [exit 2]
-    [stderr]
-    error: unrecognized subcommand 'create'
-    hint: did you mean `kr topic create orders`?
-    ");
-}
-
-#[test]
 fn consume_with_output_as_offset_gets_a_hint() {
     insta::assert_snapshot!(kr(&["consume", "t", "-o", "json"]).page(), @r#"
     [exit 2]
@@ -106,4 +94,35 @@ fn plural_and_short_nouns_are_accepted() {
     for args in [&["topics", "ls", "--help"][..], &["t", "list", "--help"], &["groups", "ls", "--help"]] {
         assert_eq!(kr(args).code, 0, "{args:?}");
     }
+}
+
+#[test]
+fn help_fits_a_screen() {
+    const LINES_MAX: usize = 62;
+    let root = kr::tree::full();
+    let leaves = kr::tree::leaves(&root);
+    let is_everyday =
+        |path: &&str| ["topic ", "group ", "partition ", "offset "].iter().any(|noun| path.starts_with(noun));
+    let paths = || leaves.iter().filter(|leaf| !leaf.is_hidden).map(|leaf| leaf.path.as_str());
+    let long =
+        paths().filter(is_everyday).chain(["", "dev", "doctor", "tui"]).map(|path| format!("{path} --help"));
+    let lengths = long.chain(paths().map(|path| format!("{path} -h"))).map(|line| {
+        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+        (kr::help::page(&root, &words, Some(100)).lines().count(), line)
+    });
+    assert_eq!(Vec::from_iter(lengths.filter(|(lines, _)| *lines > LINES_MAX)), []);
+}
+
+#[test]
+fn help_points_to_the_options_that_it_omits() {
+    let (page, shared) = (kr(&["help", "topic", "list"]).stdout, kr(&["help", "options"]).stdout);
+    for text in ["-b, --bootstrap-server", "-c, --context", "--sort-by", "Examples:", "`kr help options`"] {
+        assert!(page.contains(text), "{text}\n{page}");
+    }
+    assert!(!page.contains("--proxy") && shared.contains("--proxy <URL>") && shared.contains("--sort-by <"));
+    let (short, long) = (kr(&["dev", "up", "-h"]).stdout, kr(&["dev", "up", "--help"]).stdout);
+    assert!(
+        short.contains("--racks,") && !short.contains("--racks <") && long.contains("--racks <"),
+        "{short}"
+    );
 }

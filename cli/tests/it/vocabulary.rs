@@ -1,6 +1,5 @@
 //! Checks over the command tree that each thing has one word, and that released spellings keep working.
 
-use clap::error::ErrorKind;
 use clap::{Arg, Command};
 use kr::tree::{self, Leaf};
 use kr::vocabulary::{DELETE, OPTIONS, long_names};
@@ -154,24 +153,24 @@ fn every_command_has_an_example() {
 }
 
 #[test]
-fn help_of_dev_lists_no_option_that_it_refuses() {
+fn help_of_dev_lists_no_option_that_it_cannot_use() {
     let root = tree::full();
     for leaf in shown_leaves(&root).filter(|leaf| leaf.path.starts_with("dev ")) {
-        let line = ["kr"].into_iter().chain(leaf.path.split(' ')).chain(["--help"]);
-        let help = tree::parse(&line.map(Into::into).collect::<Vec<_>>()).unwrap_err();
-        assert_eq!(help.kind(), ErrorKind::DisplayHelp);
-        let help = help.to_string();
-        let refused: Vec<&str> = kr::commands::dev::unused_options(&leaf.path)
+        let words: Vec<String> = leaf.path.split(' ').chain(["--help"]).map(str::to_owned).collect();
+        let help = kr::help::page(&root, &words, None);
+        let unused: Vec<&str> = kr::commands::dev::unused_options(&leaf.path)
             .iter()
             .flat_map(|unused| unused.names)
             .copied()
             .collect();
-        assert!(refused.contains(&"command-config"), "{}", leaf.path);
-        for (name, _) in shown_options(&root).filter(|(_, arg)| arg.is_global_set()) {
-            let is_listed = help.lines().any(|line| {
-                line.split_whitespace().take(2).any(|word| word.trim_end_matches('.') == format!("--{name}"))
-            });
-            assert_eq!(is_listed, !refused.contains(&name), "kr {} --{name}", leaf.path);
+        assert!(unused.contains(&"command-config"), "{}", leaf.path);
+        for name in unused.iter().chain(&["context", "bootstrap-server"]) {
+            assert_eq!(
+                help.contains(&format!("--{name} <")),
+                !unused.contains(name),
+                "kr {} --{name}",
+                leaf.path
+            );
         }
     }
 }

@@ -174,7 +174,7 @@ fn expect_failure(ran: &Ran, code: u8) -> Result<(), String> {
 
 #[test]
 fn every_command_has_its_row() {
-    let root = tree::command();
+    let root = tree::full();
     let existing: BTreeSet<String> = tree::leaves(&root).into_iter().map(|leaf| leaf.path).collect();
     let rows: Vec<&str> =
         all().map(|row| row.leaf).chain(TESTED_ELSEWHERE.iter().map(|(leaf, _)| *leaf)).collect();
