@@ -5,13 +5,15 @@ use crate::completion_scripts::Shell;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr completion bash > ~/.local/share/bash-completion/completions/kr
-  kr completion bash >> ~/.bash_profile
-  kr completion zsh > ~/.zfunc/_kr
-  kr completion fish > ~/.config/fish/completions/kr.fish
-  kr completion powershell >> $PROFILE
-  kr completion elvish > ~/.config/elvish/lib/kr.elv
-  kr completion nushell > ~/.config/nushell/kr.nu";
+  # Run the line for your shell once, then open a new shell.
+  echo 'eval \"$(kr completion bash)\"' >> ~/.bashrc    # on macOS: ~/.bash_profile
+  echo 'autoload -Uz compinit && compinit; source <(kr completion zsh)' >> ~/.zshrc
+  mkdir -p ~/.config/fish/completions; kr completion fish > ~/.config/fish/completions/kr.fish
+  mkdir -p ~/.config/elvish; kr completion elvish >> ~/.config/elvish/rc.elv
+  New-Item -Type Directory -Force (Split-Path $PROFILE); kr completion powershell >> $PROFILE
+  mkdir $nu.default-config-dir; kr completion nushell | save --append $nu.config-path
+
+For zsh, you can also save the script as _kr in a directory of $fpath.";
 
 /// Arguments of `kr completion`.
 #[derive(Debug, Args)]

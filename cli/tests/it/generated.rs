@@ -89,3 +89,27 @@ fn manual_pages_are_printed_and_installed() {
     assert_eq!(kr(&["man", "--install", &path]).code, 0);
     assert_eq!(found(Path::new(&path)).len(), man::pages(kr::tree::full()).len());
 }
+
+#[test]
+fn manual_pages_have_a_description_a_synopsis_and_related_pages() {
+    let read =
+        |file: &str| fs::read_to_string(root().join("man").join(file)).expect(file).replace("\\-", "-");
+    let section = |page: &str, title: &str| {
+        page.split("\n.SH ").find_map(|part| part.strip_prefix(title)).expect(title).trim().to_owned()
+    };
+    for file in found(&root().join("man")) {
+        let page = read(&file);
+        assert!(section(&page, "DESCRIPTION").ends_with('.'), "{file} only repeats its title");
+        for related in section(&page, "\"SEE ALSO\"").lines().next().unwrap().split(", ") {
+            read(&related.replace("(1)", ".1"));
+        }
+    }
+    assert!(section(&read("kr-group-reset.1"), "SYNOPSIS").contains("--to <POSITION>"));
+    let manual = fs::read_to_string(root().join("docs/reference/command-line.md")).unwrap();
+    let terms = regex::Regex::new(r"(?m)^\| `?(\d+|[A-Z_]{4,}|~[^`]+)").unwrap();
+    let (page, terms) = (read("kr.1"), Vec::from_iter(terms.captures_iter(&manual)));
+    assert!(terms.len() > 20);
+    for term in terms {
+        assert!(page.contains(&format!("\\fB{}", &term[1])), "kr(1) lacks {}", &term[1]);
+    }
+}

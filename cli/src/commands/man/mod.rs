@@ -1,18 +1,24 @@
 //! `kr man`: shows manual pages, which are generated from the same texts as `--help`.
 
+mod page;
+
 use std::path::{Path, PathBuf};
 
-use clap::{Args, Command};
-use clap_mangen::Man;
+use clap::Args;
 use kr_ops::error::Kind;
+use kr_text::shell::quoted;
 
 use crate::context::Context;
 use crate::error::{CliError, Exit};
+
+pub use page::pages;
 
 const EXAMPLES: &str = "\
 Examples:
   kr man topic list | man -l -
   kr man --install
+  export MANPATH=\"$HOME/.local/share/man:$MANPATH\"
+  man kr-topic-list
   kr man --install /usr/local/share/man/man1";
 
 /// Arguments of `kr man`.
@@ -27,41 +33,6 @@ pub struct ManArgs {
     install: Option<Option<PathBuf>>,
 }
 
-/// Manual page with the name of its file.
-#[derive(Debug)]
-pub struct ManPage {
-    /// Name of the file, such as `kr-topic-list.1`.
-    pub file: String,
-    /// Page in roff format.
-    pub text: Vec<u8>,
-}
-
-/// Returns the pages of all visible commands of a tree.
-pub fn pages(mut root: Command) -> Vec<ManPage> {
-    fn visit(command: &Command, name: &str, found: &mut Vec<ManPage>) {
-        found.push(page(command, name));
-        for inner in command.get_subcommands().filter(|inner| !inner.is_hide_set()) {
-            visit(inner, &format!("{name}-{}", inner.get_name()), found);
-        }
-    }
-
-    root.build();
-    let mut found = Vec::new();
-    visit(&root, "kr", &mut found);
-    found
-}
-
-fn page(command: &Command, name: &str) -> ManPage {
-    let man = Man::new(command.clone())
-        .title(name)
-        .source(concat!("kr ", env!("CARGO_PKG_VERSION")))
-        .manual("kr manual");
-    let mut text = Vec::new();
-    man.render(&mut text).expect("writing to memory does not fail");
-    let text = String::from_utf8_lossy(&text).replace("\n.SH EXTRA\nExamples:\n", "\n.SH EXAMPLES\n");
-    ManPage { file: format!("{name}.1"), text: text.into_bytes() }
-}
-
 /// Runs `kr man`.
 pub fn run(args: &ManArgs, context: &mut Context) -> Result<Exit, CliError> {
     if let Some(directory) = &args.install {
@@ -69,15 +40,14 @@ pub fn run(args: &ManArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     let mut root = (context.program.tree)();
     root.build();
-    let (mut command, mut name) = (&root, "kr".to_owned());
+    let mut command = &root;
     for word in &args.command {
         command = command.find_subcommand(word).ok_or_else(|| {
-            CliError::usage(format!("there is no command \"{} {word}\"", name.replace('-', " ")))
+            CliError::usage(format!("there is no command \"{} {word}\"", page::line_of(command)))
                 .hint("list the commands with `kr --help`")
         })?;
-        name = format!("{name}-{}", command.get_name());
     }
-    context.io.print(page(command, &name).text)?;
+    context.io.print(page::page(&root, command).text)?;
     Ok(Exit::DONE)
 }
 
@@ -99,5 +69,14 @@ fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliE
         std::fs::write(directory.join(&page.file), &page.text).map_err(failed)?;
     }
     context.note(&format!("{} pages written to {}", pages.len(), directory.display()));
+    let directory = std::path::absolute(&directory).unwrap_or(directory);
+    match directory.parent().filter(|_| directory.ends_with("man1")) {
+        // With an empty entry, man also searches its usual directories.
+        Some(tree) => context.note(&format!(
+            "if `man kr` does not find them, add this to your shell's profile: export MANPATH={}:\"$MANPATH\"",
+            quoted(&tree.to_string_lossy())
+        )),
+        None => context.note("man finds these pages only in a directory named man1"),
+    }
     Ok(Exit::DONE)
 }
