@@ -46,7 +46,7 @@ impl Shell {
         let name = match self {
             Self::Bash => return BASH_SCRIPT.into(),
             Self::Zsh => "zsh",
-            Self::Fish => "fish",
+            Self::Fish => return FISH_SCRIPT.into(),
             Self::Powershell => "powershell",
             Self::Elvish => "elvish",
             Self::Nushell => {
@@ -79,7 +79,8 @@ fn autoloaded(script: &mut Vec<u8>) {
     _clap_dynamic_completer_kr "$@"
 fi"#;
     let text = String::from_utf8_lossy(script).replace(REGISTERS, &format!("{REGISTERS}\n{ANSWERS}"));
-    *script = text.into_bytes();
+    // `$words` lacks the variables that are set before the command.
+    *script = text.replace("KR_COMPLETE=", "KR_COMPLETE_LINE=\"$LBUFFER\" KR_COMPLETE=").into_bytes();
 }
 
 /// Script that registers the completion. The Bash 3.2 of macOS has neither `mapfile` nor `compopt`. There, a second
@@ -89,7 +90,8 @@ const BASH_SCRIPT: &str = r#"_clap_complete_kr() {
     COMPREPLY=()
     while IFS= read -r candidate; do
         [[ -z $candidate ]] || COMPREPLY+=("$candidate")
-    done <<< "$(KR_COMPLETE=bash KR_COMPLETE_LINE="${line:0:${COMP_POINT-0}}" kr -- "${words[@]}")"
+    done <<< "$(KR_COMPLETE=bash KR_COMPLETE_LINE="${line:0:${COMP_POINT-0}}" \
+        KR_COMPLETE_REST="${line:${COMP_POINT-0}}" kr -- "${words[@]}")"
     if [[ ${#COMPREPLY[@]} == 1 && ${COMPREPLY[0]} == *[=/:] ]]; then
         if type compopt > /dev/null 2>&1; then
             compopt -o nospace 2> /dev/null
@@ -101,4 +103,15 @@ const BASH_SCRIPT: &str = r#"_clap_complete_kr() {
 }
 complete -o bashdefault -o nosort -F _clap_complete_kr kr 2> /dev/null ||
     complete -o bashdefault -F _clap_complete_kr kr
+"#;
+
+/// Script that registers the completion. Unlike clap's, it also passes the words after the cursor.
+const FISH_SCRIPT: &str = r#"function __kr_complete
+    set --local before (commandline --current-process --tokenize --cut-at-cursor)
+    set --local all (commandline --current-process --tokenize)
+    set --erase all[1..(count $before)]
+    set --local rest (string escape -- $all)
+    KR_COMPLETE=fish KR_COMPLETE_REST="$rest" kr -- $before (commandline --current-token)
+end
+complete --keep-order --exclusive --command kr --arguments "(__kr_complete)"
 "#;

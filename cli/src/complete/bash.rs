@@ -4,10 +4,8 @@
 //! word after `:`, `=` or an open quote. The script therefore passes the whole line and that part.
 
 use super::line::TypedLine;
+use super::selection::LINE;
 use crate::environment::Environment;
-
-/// Variable with the command line up to the cursor.
-const LINE: &str = "KR_COMPLETE_LINE";
 
 /// Request of the script.
 pub(super) struct Request {

@@ -46,7 +46,7 @@ pub(super) enum Kind {
     Words(&'static [&'static str]),
     /// Names after a fixed text, such as `@leader:`.
     After(&'static str, &'static Kind),
-    /// Keys of `KEY=VALUE`.
+    /// Keys of `KEY=VALUE`, and then their values.
     Pairs(&'static Kind),
     /// Names that only follow another value of the same command.
     Later(&'static Kind),
@@ -121,6 +121,9 @@ const CONDITIONS: &[Kind] = &[
     After("topic=", &TOPICS),
 ];
 
+const ENDS: Kind = Words(&["earliest", "latest"]);
+const RESET_POSITIONS: &[Kind] = &[ENDS, Words(&["current", "file:"]), After("group:", &GROUPS)];
+
 /// Stands for all commands.
 const ANY: &str = "";
 
@@ -179,6 +182,11 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("group list", &["PATTERN"], &[GROUPS]),
     ("group list", &["--protocol"], &[Words(&["connect", "consumer", "share", "streams"])]),
     ("group clone", &["FROM", "TO"], &[GROUPS]),
+    ("group create", &["--to"], &[ENDS]),
+    ("group reset", &["--to"], RESET_POSITIONS),
+    ("offset reset", &["--to"], RESET_POSITIONS),
+    ("offset list", &["--at"], &[ENDS, Words(&["local", "max-timestamp", "stable", "tiered"])]),
+    ("topic trim", &["--to"], &[Words(&["end"])]),
     ("logdir move", &["MOVE"], &[PARTITIONS]),
     ("migrate", &["--name"], &[Kind::DevClusters]),
     ("migrate", &["--only", "--skip"], &[Kind::MigrationChecks]),
@@ -201,6 +209,7 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("user", &["NAME"], &[USERS]),
     ("wait", &["CONDITION"], CONDITIONS),
     (ANY, &["--topic", "TOPIC", "TOPICS"], &[TOPICS]),
+    (ANY, &["--offset"], &[Words(&["start", "end"])]),
     (ANY, &["--group", "GROUP"], &[GROUPS]),
     (ANY, &["PARTITION"], &[PARTITIONS]),
     (ANY, &["BROKER"], &[BROKERS]),

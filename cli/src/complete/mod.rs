@@ -12,6 +12,7 @@ mod kinds;
 mod line;
 mod names;
 mod request;
+mod selection;
 mod typed;
 
 use std::ffi::{OsStr, OsString};
@@ -28,6 +29,7 @@ use crate::environment::Environment;
 use crate::error::Exit;
 use crate::io::Io;
 use crate::output::escape::is_unsafe;
+use crate::split_line::option_in;
 use crate::tree;
 use kinds::{Kind, Listing};
 use line::TypedLine;
@@ -91,8 +93,10 @@ fn respond_with_clap(shell: &str, mut words: Vec<String>, environment: &Environm
     for word in words.iter_mut().rev().take(typed) {
         *word = TypedLine::parse(word).into_words().join(" ");
     }
-    let mut command = command_for(&words, environment);
-    let (words, directory) = (words.into_iter().map(OsString::from).collect(), std::env::current_dir().ok());
+    let cursor = environment.var("_CLAP_COMPLETE_INDEX").and_then(|index| index.parse::<usize>().ok());
+    let later = words.split_off(cursor.map_or(words.len(), |index| index.saturating_add(1).min(words.len())));
+    let (mut command, words) = command_for(&words, &later, environment);
+    let directory = std::env::current_dir().ok();
     let mut response = Vec::new();
     let shells = Shells::builtins();
     shells.completer(shell)?.write_complete(&mut command, words, directory.as_deref(), &mut response).ok()?;
@@ -101,12 +105,9 @@ fn respond_with_clap(shell: &str, mut words: Vec<String>, environment: &Environm
 
 /// Returns the candidates for the last word, each with the first line of its help.
 fn candidates(words: &[String], environment: &Environment) -> Vec<(String, Option<String>)> {
-    let found = clap_complete::engine::complete(
-        &mut command_for(words, environment),
-        words.iter().map(OsString::from).collect(),
-        words.len().saturating_sub(1),
-        std::env::current_dir().ok().as_deref(),
-    );
+    let (mut command, words) = command_for(words, &[], environment);
+    let (cursor, directory) = (words.len().saturating_sub(1), std::env::current_dir().ok());
+    let found = clap_complete::engine::complete(&mut command, words, cursor, directory.as_deref());
     let texts = |candidate: &CompletionCandidate| {
         let value = candidate.get_value().to_str().filter(|value| !value.contains(is_unsafe))?;
         let help = candidate.get_help().and_then(|help| help.to_string().lines().next().map(str::to_owned));
@@ -115,10 +116,36 @@ fn candidates(words: &[String], environment: &Environment) -> Vec<(String, Optio
     found.unwrap_or_default().iter().filter_map(texts).collect()
 }
 
-/// Returns the command tree, with names from the cluster that the typed words select.
-fn command_for(words: &[String], environment: &Environment) -> Command {
-    let typed = TypedCommand::parse(&words[..words.len().saturating_sub(1)], environment);
-    with_names(tree::full(), &mut Vec::new(), &Arc::new(typed))
+/// Returns the command tree, with names from the cluster that the line selects, and the words for clap. `words` ends with
+/// the one to complete, and `later` follows it.
+fn command_for(words: &[String], later: &[String], environment: &Environment) -> (Command, Vec<OsString>) {
+    let root = tree::full();
+    let typed =
+        TypedCommand::parse(&selection::finished_words(&root, words, later, environment), environment);
+    let words = without_values(&root, words).into_iter().map(OsString::from).collect();
+    (with_names(root, &mut Vec::new(), &Arc::new(typed)), words)
+}
+
+/// Replaces the finished values and the aliases of options. clap's completion takes a value such as `dev` for a command,
+/// and does not know hidden aliases.
+fn without_values(root: &Command, words: &[String]) -> Vec<String> {
+    let (mut command, mut words, mut at) = (root, words.to_vec(), 1);
+    while at + 1 < words.len() && words[at] != "--" {
+        match option_in(command, &words[at]).or_else(|| option_in(root, &words[at])) {
+            Some((arg, 2)) => {
+                if let Some(long) = arg.get_long() {
+                    words[at] = format!("--{long}");
+                }
+                at += 1;
+                if at + 1 < words.len() {
+                    words[at] = "VALUE".to_owned();
+                }
+            }
+            _ => command = command.find_subcommand(&words[at]).unwrap_or(command),
+        }
+        at += 1;
+    }
+    words
 }
 
 /// Adds completion to all arguments that expect names.
@@ -178,6 +205,27 @@ mod tests {
             let script = String::from_utf8(shell.script(tree::full)).unwrap();
             assert!(script.contains("kr"), "{shell:?}");
             assert!(*shell == Shell::Nushell || script.contains(VARIABLE), "{shell:?}");
+        }
+    }
+
+    #[test]
+    fn line_is_read_like_the_program_reads_it() {
+        for (line, wanted) in [
+            ("kr -c dev topic desc", "describe"),
+            ("kr --profile group topic -c list desc", "describe"),
+            ("kr group reset g --to ear", "earliest"),
+            ("kr offset reset g --to=la", "--to=latest"),
+            ("kr topic create t -C cleanup.policy=d", "cleanup.policy=delete"),
+            ("kr topic config set t cleanup.policy=compact,d", "cleanup.policy=compact,delete"),
+            (
+                "kr broker config set 1 unclean.leader.election.enable=f",
+                "unclean.leader.election.enable=false",
+            ),
+            ("kr -X security.protocol=SASL_S", "security.protocol=SASL_SSL"),
+            ("kr topic list -X security.prot", "security.protocol="),
+        ] {
+            let found = candidates(&TypedLine::parse(line).into_words(), &Environment::default());
+            assert_eq!(Vec::from_iter(found.iter().map(|(value, _)| value)), [wanted], "{line}");
         }
     }
 }

@@ -6,7 +6,8 @@ use kr_client::options::properties;
 use kr_client::safety::Operation;
 use kr_devcluster::{Api, ChaosKind, ClusterDir, FindingKind, SecurityDir, is_served, is_valid_name};
 use kr_interchange::Snapshots;
-use kr_kafka::configs::{GROUP_KEYS, TOPIC_KEYS, broker_keys};
+use kr_kafka::configs::{self, GROUP_KEYS, Rule, TOPIC_KEYS, broker_keys};
+use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::{features, quota};
 use kr_migrate::timeline::Phase;
 use kr_wire::error_code::ErrorCode;
@@ -26,7 +27,13 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
             Some(rest) => of(*kind, rest, typed).iter().map(|name| format!("{start}{name}")).collect(),
             None => vec![start.to_owned()],
         },
-        Kind::Pairs(kind) => of(*kind, current, typed).iter().map(|key| format!("{key}=")).collect(),
+        Kind::Pairs(kind) => match current.split_once('=') {
+            Some((key, _)) => {
+                let start = current.trim_end_matches(|c| c != '=' && c != ',');
+                values_of(*kind, key).iter().map(|value| format!("{start}{value}")).collect()
+            }
+            None => of(*kind, current, typed).iter().map(|key| format!("{key}=")).collect(),
+        },
         Kind::Later(kind) if typed.has_values => of(*kind, current, typed),
         Kind::Later(_) | Kind::Paths => Vec::new(),
         Kind::Fields => schemas::field_names(&typed.path),
@@ -53,6 +60,37 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
         Kind::DevClusters | Kind::DevNodes | Kind::DevRacks | Kind::DevUsers | Kind::DevSnapshots => {
             of_dev_clusters(kind, typed).unwrap_or_default()
         }
+    }
+}
+
+/// Returns the values of a key that has only a few.
+fn values_of(kind: Kind, name: &str) -> Vec<String> {
+    const BOOLEANS: [&str; 2] = ["false", "true"];
+    let key = match (kind, name) {
+        (Kind::TopicConfigs, _) => TOPIC_KEYS.iter().find(|key| key.name == name),
+        (Kind::GroupConfigs, _) => GROUP_KEYS.iter().find(|key| key.name == name),
+        (Kind::BrokerConfigs, _) => broker_keys().find(|key| key.name == name),
+        (_, "security.protocol") => return texts(SecurityProtocol::ALL.map(SecurityProtocol::name)),
+        (_, "sasl.mechanism" | "sasl.mechanisms") => {
+            return texts([
+                "AWS_MSK_IAM",
+                "GSSAPI",
+                "OAUTHBEARER",
+                "PLAIN",
+                "SCRAM-SHA-256",
+                "SCRAM-SHA-512",
+            ]);
+        }
+        (_, "ssl.keystore.type" | "ssl.truststore.type") => return texts(["JKS", "PEM", "PKCS12"]),
+        (_, "ssl.endpoint.identification.algorithm") => return texts(["https", "none"]),
+        (_, "enable.ssl.certificate.verification") => return texts(BOOLEANS),
+        _ => None,
+    };
+    match key.map(|key| (key.kind, key.rule)) {
+        Some((configs::Kind::Boolean, _)) => texts(BOOLEANS),
+        Some((_, Rule::OneOf(values) | Rule::ListOf(values) | Rule::NonEmptyListOf(values))) => texts(values),
+        Some((_, Rule::OffsetReset)) => texts(["by_duration:", "earliest", "latest"]),
+        _ => Vec::new(),
     }
 }
 
