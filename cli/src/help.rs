@@ -32,7 +32,7 @@ const DEV_HEADINGS: &[(&str, &str)] = &[
 
 /// Headings in the list of the verbs of `kr migrate`.
 const MIGRATE_HEADINGS: &[(&str, &str)] =
-    &[("With one folder, in the order of use", "prepare"), ("Single parts and other tools", "config")];
+    &[("Main steps, in the order of use", "dry-run"), ("Single parts and other tools", "config")];
 
 /// Stands for the blanks in an example while clap wraps the help, so that the example can be pasted.
 const NO_BREAK_SPACE: &str = "\u{a0}";

@@ -67,6 +67,17 @@ fn copy_has_the_cluster_id_and_the_old_topic_configs_but_no_addresses() {
 }
 
 #[test]
+fn sample_starts_with_its_topics_and_warns_of_its_blocker() {
+    let user = User::new();
+    let output = user.kr(&["migrate", "rehearse", "--sample", "--port", "0", "--detach"]);
+    let stderr = text(&output.stderr);
+    assert!(output.status.success(), "{stderr}");
+    assert!(stderr.contains("this is a sample cluster") && stderr.contains("C16"), "{stderr}");
+    let topics = user.done(&["-c", "rehearsal", "topic", "list", "-o", "name"]);
+    assert_eq!(topics, "audit-log\ncustomers\norders\npayments\n");
+}
+
+#[test]
 fn brokers_that_end_at_the_start_fail_the_step_with_the_finding() {
     let user = User::new();
     let quota = json!({"version": 1, "config": {"connection_creation_rate": "5"}});

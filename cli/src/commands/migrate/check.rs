@@ -6,12 +6,15 @@ use kr_migrate::phase::PROGRESS_CHECKS;
 use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
+use super::folder;
 use super::inputs::InputArgs;
 use super::report::{self, CheckResult, Form};
+use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
+  kr migrate check --sample
   kr migrate check migration
   kr migrate check --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate check --zk-data /backup/zk1 --chroot /kafka --metadata-dir /backup/c1/__cluster_metadata-0
@@ -37,6 +40,9 @@ Exit code 3 means that a finding has at least the severity of --fail-on.";
 pub struct CheckArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
+    /// Use a built-in sample cluster in place of your own
+    #[arg(long, help_heading = HEADING, conflicts_with_all = [folder::ARG, "list"])]
+    pub(super) sample: bool,
     /// Exit with code 3 if a finding has at least this severity
     #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
@@ -107,5 +113,8 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     let exit = context.show(&Report::of(found))?;
     note_skipped(&verdict, context);
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
+    if fails {
+        inputs.suggest_repair_of_sample(context);
+    }
     Ok(if fails { Exit::CONDITION } else { exit })
 }

@@ -14,6 +14,7 @@ use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 
 use super::properties::PropertiesArgs;
+use super::sample;
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 use crate::config::secrets::write_private;
@@ -250,7 +251,8 @@ pub(super) fn create_files(
 ) -> Result<Files, CliError> {
     if given.is_empty() {
         return Err(CliError::usage("no settings to convert")
-            .hint("specify the server.properties of every broker with --properties FILES"));
+            .hint("specify the server.properties of every broker with --properties FILES")
+            .hint(sample::HINT));
     }
     files(given, options, mask).map_err(|error| {
         let hint = hint_for_error(&error);

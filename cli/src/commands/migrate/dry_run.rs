@@ -10,10 +10,13 @@ use kr_migrate::model::NodeProblem;
 use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
+use super::folder;
 use super::inputs::InputArgs;
+use super::source::HEADING;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
+  kr migrate dry-run --sample
   kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate dry-run --zk-data /var/lib/zookeeper
   kr migrate dry-run --zk-data /backup/zk1 --chroot /kafka -o json
@@ -27,6 +30,9 @@ Exit code 3 means that the migration would fail, 1 that some ZooKeeper nodes cou
 pub struct DryRunArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
+    /// Use a built-in sample cluster in place of your own
+    #[arg(long, help_heading = HEADING, conflicts_with = folder::ARG)]
+    pub(super) sample: bool,
     /// Write the records to a file that kafka-metadata-shell can read
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -75,10 +81,12 @@ struct DryRun {
     blockers: Vec<Finding>,
     /// Checks whose input was not given.
     skipped: Vec<SkippedChecks>,
+    /// True if the input is the sample cluster.
+    is_sample: bool,
 }
 
 impl DryRun {
-    fn of(conversion: &Conversion, verdict: &Verdict, zxid: i64) -> Self {
+    fn of(conversion: &Conversion, verdict: &Verdict, zxid: i64, is_sample: bool) -> Self {
         let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
             (Outcome::Complete, None) => match verdict.unread.first() {
@@ -110,6 +118,7 @@ impl DryRun {
             zxid,
             blockers: blockers.into_iter().map(Finding::from).collect(),
             skipped: SkippedChecks::of(verdict, Step::Kraft),
+            is_sample,
         }
     }
 
@@ -172,13 +181,16 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     let inputs = args.inputs.read(context).await?;
     let (source, model) = inputs.require_zookeeper()?;
     let conversion = convert(model, &inputs.settings);
-    let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid);
+    let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid, inputs.is_sample);
     let end = run.end;
     let exit = context.show(&Report::of(vec![run]))?;
     if let Some(path) = &args.out {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;
         context.note(&format!("records written to {}", path.display()));
+    }
+    if end != End::Complete {
+        inputs.suggest_repair_of_sample(context);
     }
     Ok(match end {
         End::Complete => exit,

@@ -25,7 +25,7 @@ use super::folder::{FolderArg, FolderOptions, OpenFolder, OptionValues, Reach};
 use super::metadata::MetadataArgs;
 use super::properties::PropertiesArgs;
 use super::source::{self, HEADING, SourceArgs, TargetArgs};
-use super::{nodes, waivers};
+use super::{nodes, sample, waivers};
 use crate::commands::prelude::*;
 
 /// Options that name the inputs of the checks.
@@ -37,6 +37,9 @@ pub struct InputArgs {
     /// The folder, after it was resolved into the other fields.
     #[arg(skip)]
     pub(super) open_folder: Option<OpenFolder>,
+    /// True if the embedded sample replaces ZooKeeper and the files of the brokers.
+    #[arg(skip)]
+    uses_embedded_sample: bool,
     #[command(flatten)]
     pub(super) source: SourceArgs,
     #[command(flatten)]
@@ -69,6 +72,8 @@ pub(super) struct Inputs {
     pub(super) nodes: Vec<KafkaNode>,
     /// Folder of the migration.
     pub(super) folder: Option<OpenFolder>,
+    /// True for the sample cluster, embedded or in a folder.
+    pub(super) is_sample: bool,
     /// Value of `--metadata-version`.
     version: String,
     evidence: Evidence,
@@ -89,6 +94,14 @@ impl InputArgs {
         };
         *self = inputs;
         Ok(Some(layout))
+    }
+
+    /// Makes the embedded sample the input.
+    ///
+    /// Returns a usage error if an input of a real cluster was specified.
+    pub(super) fn use_sample(&mut self, context: &mut Context) -> Result<(), CliError> {
+        self.uses_embedded_sample = true;
+        sample::select(&self.folder.typed, context)
     }
 
     /// Reads all inputs.
@@ -145,10 +158,13 @@ impl InputArgs {
         &self,
         context: &mut Context,
     ) -> Result<Option<ZooKeeperData>, CliError> {
-        if !self.source.has_tree() {
+        let dump = if self.uses_embedded_sample {
+            sample::dump()
+        } else if self.source.has_tree() {
+            self.source.tree(context).await?
+        } else {
             return Ok(None);
-        }
-        let dump = self.source.tree(context).await?;
+        };
         let model = Model::read(&dump.tree);
         Ok(Some((dump, model)))
     }
@@ -178,6 +194,7 @@ impl InputArgs {
         let waivers = self.waivers.as_deref().map(|path| waivers::read(path, context)).transpose()?;
         let properties = match &self.open_folder {
             Some(open) => of_stages(&open.files, &[Stage::Rollback, Stage::Controllers]),
+            None if self.uses_embedded_sample => sample::brokers(),
             None => self.properties.read(context)?,
         };
         let mut settings = self.target.settings(&self.source, context)?;
@@ -188,6 +205,8 @@ impl InputArgs {
             settings,
             properties,
             folder: self.open_folder.clone(),
+            is_sample: self.uses_embedded_sample
+                || self.open_folder.as_ref().is_some_and(|open| open.folder.stored.is_sample),
             version: self.target.name().to_owned(),
             evidence: Evidence::gather(&self.evidence, context).await?,
             waivers: waivers.unwrap_or_default(),
@@ -247,8 +266,19 @@ impl Inputs {
             None => self.derive(&self.properties, &OptionValues::default()).map(|files| files.phase_files()),
         };
         match derived {
-            Some(files) => Verdict::with_derived(&self.facts(), &files, checks),
+            // The sample takes no further inputs, so its skipped checks are shown like those of a folder.
+            Some(files) => Verdict {
+                has_all_phases: self.is_sample,
+                ..Verdict::with_derived(&self.facts(), &files, checks)
+            },
             None => Verdict::of_checks(&self.facts(), checks.iter().copied()),
+        }
+    }
+
+    /// Prints the next step in the repair of the sample. Prints nothing for a real cluster.
+    pub(super) fn suggest_repair_of_sample(&self, context: &mut Context) {
+        if self.is_sample {
+            context.note(&sample::repair_hint(self.folder.as_ref().map(|open| open.folder.path.as_path())));
         }
     }
 

@@ -27,6 +27,7 @@ mod rehearse;
 mod report;
 mod rollback;
 mod runbook;
+mod sample;
 mod source;
 mod state;
 mod status;
@@ -40,9 +41,12 @@ use self::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 use crate::dev_clusters::ClusterFromMetadata;
 
-/// Verbs of `kr migrate`: those that use a folder in the order of use, then the others.
+/// Verbs of `kr migrate`: the main steps in the order of use, then the others.
 #[derive(Debug, Subcommand)]
 pub enum MigrateCommand {
+    /// Convert the metadata as Kafka would, without writing to the cluster
+    #[command(alias = "dryrun")]
+    DryRun(dry_run::DryRunArgs),
     /// Store the inputs in a folder, and write the files, the scripts and the brief
     Prepare(prepare::PrepareArgs),
     /// Find problems that would make the migration fail
@@ -67,9 +71,6 @@ pub enum MigrateCommand {
     Rollback(rollback::RollbackCommand),
     /// Print a one-page summary for decision makers: verdict, duration, risks and rollback
     Brief(brief::BriefArgs),
-    /// Convert the metadata as Kafka would, without writing to the cluster
-    #[command(alias = "dryrun")]
-    DryRun(dry_run::DryRunArgs),
     /// Export ZooKeeper, run the checks and show what changed since the last run
     Nightly(nightly::NightlyArgs),
     /// Print every change of the migration as it happens
@@ -81,9 +82,12 @@ pub enum MigrateCommand {
 }
 
 impl MigrateCommand {
-    /// Replaces the folder of a command, if it has one, by the arguments that it stands for.
-    fn resolve_folder(&mut self, context: &mut Context) -> Result<(), CliError> {
+    /// Replaces the folder or the `--sample` of a command by the inputs that it stands for.
+    fn resolve_inputs(&mut self, context: &mut Context) -> Result<(), CliError> {
         let (inputs, runbook, reach) = match self {
+            Self::Check(args) if args.sample => return args.inputs.use_sample(context),
+            Self::Rehearse(args) if args.sample => return args.inputs.use_sample(context),
+            Self::DryRun(args) if args.sample => return args.inputs.use_sample(context),
             Self::Check(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::Rehearse(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::DryRun(args) => (&mut args.inputs, None, Reach::AsPrepared),
@@ -110,7 +114,7 @@ pub async fn run(
     start_copy: impl AsyncFnOnce(ClusterFromMetadata, &mut Context) -> Result<Exit, CliError>,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    command.resolve_folder(context)?;
+    command.resolve_inputs(context)?;
     match command {
         MigrateCommand::Prepare(args) => prepare::run(&args, context).await,
         MigrateCommand::Check(args) => check::run(&args, context).await,

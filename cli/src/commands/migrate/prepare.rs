@@ -19,6 +19,8 @@ use super::inputs::{InputArgs, Inputs, ZooKeeperData};
 use super::plan::Planner;
 use super::properties::open_node;
 use super::runbook::{RunbookArgs, without_controllers};
+use super::sample;
+use super::source::HEADING;
 use crate::commands::prelude::*;
 
 const HELP: &str = "The folder contains:
@@ -35,11 +37,14 @@ have edited is never overwritten: its new version gets the ending .new. After th
 nodes and the brief stay as they are.
 
 Examples:
+  kr migrate prepare --sample
   kr migrate prepare migration --properties 'brokers/*' --zookeeper zk1:2181/kafka --voters 3001@c1:9093,3002@c2:9093,3003@c3:9093
   kr migrate prepare migration -c prod --zk-jaas kafka-jaas.conf --waivers waivers.toml
   kr migrate prepare migration
 
 Exit code 3 means that a problem must be solved first, or that too little was read to decide.";
+
+const FOLDER_HELP: &str = "Folder to create or update [default with --sample: sample-migration]";
 
 const PLAN: &str = "plan.sh";
 const ROLLBACK: &str = "rollback.sh";
@@ -50,10 +55,13 @@ const LAYOUT: [&str; 3] = ["voters", "controller-dir", "metadata-version"];
 /// Arguments of `kr migrate prepare`.
 #[derive(Debug, Args)]
 #[command(after_help = HELP, mut_arg("controller_config", without_controllers))]
-#[command(mut_arg(folder::ARG, |arg| arg.required(true).help("Folder to create or update")))]
+#[command(mut_arg(folder::ARG, |arg| arg.required_unless_present("sample").help(FOLDER_HELP)))]
 pub struct PrepareArgs {
     #[command(flatten)]
     inputs: InputArgs,
+    /// Copy a built-in sample cluster to DIR/sample, and use it in place of your own
+    #[arg(long, help_heading = HEADING)]
+    sample: bool,
     #[command(flatten)]
     layout: ControllerLayoutArgs,
 }
@@ -72,6 +80,8 @@ struct PreparedFolder {
     verdict: Readiness,
     /// Findings in the cluster and in the files of all phases, from warnings upward.
     findings: Vec<Finding>,
+    /// True if the input is the sample cluster.
+    is_sample: bool,
 }
 
 impl Item for PreparedFolder {
@@ -113,10 +123,8 @@ published!(PreparedFolder, "migrate prepare");
 
 /// Runs `kr migrate prepare`.
 pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let path = args.inputs.folder.path.as_deref().expect("the argument is required");
     let typed = args.inputs.folder.typed.lasting(&context.environment)?;
-    let mut folder =
-        Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
+    let mut folder = open_folder(args, context)?;
     let values = with_stored_options(&folder, typed);
     let options = values.parse()?;
     select_brokers(&options.global, context)?;
@@ -151,16 +159,34 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 
     let findings = verdict.at_least(Severity::Warning, Step::Later);
     let prepared = PreparedFolder {
-        folder: path.display().to_string(),
+        folder: folder.path.display().to_string(),
         voters: config::list(&planner.files.voters),
         files: folder.stored.files.keys().cloned().collect(),
         has_begun,
         verdict: Readiness::of(&verdict),
         findings: Finding::worst_first(findings),
+        is_sample: inputs.is_sample,
     };
     let is_ready = prepared.verdict == Readiness::Ready;
     let exit = context.show(&Report::of(vec![prepared]))?;
+    if !is_ready {
+        inputs.suggest_repair_of_sample(context);
+    }
     Ok(if is_ready { exit } else { Exit::CONDITION })
+}
+
+/// Returns the existing folder or a new one. With `--sample`, it copies the sample into it.
+fn open_folder(args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
+    let path = args.inputs.folder.path.as_deref().unwrap_or(Path::new(sample::DEFAULT_FOLDER));
+    let mut folder =
+        Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
+    if args.sample || folder.stored.is_sample {
+        sample::select(&args.inputs.folder.typed, context)?;
+    }
+    if args.sample {
+        sample::copy_into(&mut folder, context)?;
+    }
+    Ok(folder)
 }
 
 /// Returns the typed options, completed by the stored ones.

@@ -12,6 +12,7 @@ use kr_migrate::source::zk_files::{Followed, Members, ZkFiles};
 use kr_migrate::source::zookeeper::{PhaseNodes, ZooKeeper};
 use kr_migrate::tree::Tree;
 
+use super::sample;
 use super::zookeeper::{self, ZooKeeperArgs};
 use crate::commands::prelude::*;
 
@@ -239,7 +240,7 @@ impl SourceArgs {
 pub(super) fn not_specified() -> CliError {
     CliError::usage("specify the ZooKeeper data").hint(
         "use --zookeeper HOST:PORT for a running ensemble, --zk-data DIR for the files of a server, or --zk-dump FILE",
-    )
+    ).hint(sample::HINT)
 }
 
 /// Shortens `3.9.2` to `3.9`, the spelling of `inter.broker.protocol.version` in the generated files.

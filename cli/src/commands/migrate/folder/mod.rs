@@ -19,6 +19,7 @@ use serde::Deserialize;
 pub(super) use options::{FolderOptions, OptionValues};
 
 use super::properties::{open_node, read_nodes};
+use super::sample;
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::Config;
@@ -42,6 +43,9 @@ pub(super) struct Stored {
     directory: PathBuf,
     /// Id of the cluster, if ZooKeeper was read.
     pub cluster_id: Option<String>,
+    /// True if the inputs are a copy of the sample cluster.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_sample: bool,
     /// Options of `kr migrate prepare`.
     pub options: OptionValues,
     /// Options that reach the running nodes, derived from their files as in the scripts.
@@ -103,7 +107,7 @@ impl Args for FolderArg {
 impl FromArgMatches for FolderArg {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let path: Option<PathBuf> = matches.get_one(ARG).cloned();
-        Ok(Self { typed: path.as_ref().map(|_| OptionValues::typed(matches)).unwrap_or_default(), path })
+        Ok(Self { typed: OptionValues::typed(matches), path })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
@@ -130,7 +134,16 @@ impl FolderArg {
             let message = format!("--{name} cannot be used with a folder, which has the files of the nodes");
             return Err(CliError::usage(message).hint("change them with `kr migrate prepare`"));
         }
-        if let ([export], false) = (folder.stored.options.get("zk-dump"), self.typed.has_source()) {
+        if folder.stored.is_sample {
+            if reach == Reach::Cluster {
+                let error =
+                    CliError::usage("the sample cluster has no running nodes, which this command needs");
+                return Err(
+                    error.hint("use the folder of the sample with dry-run, prepare, check or rehearse")
+                );
+            }
+            sample::select(&self.typed, context)?;
+        } else if let ([export], false) = (folder.stored.options.get("zk-dump"), self.typed.has_source()) {
             context.note(&format!(
                 "note: ZooKeeper is read from the export {export}; use --zookeeper for its current state"
             ));
@@ -227,6 +240,9 @@ impl Folder {
         }
         let mut resolved = values.overridden_by(typed).parse()?;
         select_brokers(&resolved.global, context)?;
+        if self.stored.is_sample {
+            sample::deselect_context(context);
+        }
         resolved.inputs.metadata.is_planned = typed.get("controllers").is_empty();
         resolved.inputs.open_folder = Some(self.with_files(context)?);
         Ok(resolved)

@@ -75,6 +75,11 @@ impl OptionValues {
         typed
     }
 
+    /// Returns the long names of the options.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
     /// Returns the values of an option.
     pub fn get(&self, name: &str) -> &[String] {
         self.0.get(name).map_or(&[], Vec::as_slice)

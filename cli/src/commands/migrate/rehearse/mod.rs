@@ -12,7 +12,9 @@ use kr_migrate::config::{ConfigOptions, Voter, files};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 
+use super::folder;
 use super::inputs::{InputArgs, Inputs};
+use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::dev_clusters::ClusterFromMetadata;
 
@@ -31,6 +33,7 @@ own network namespace. Keystores and secrets that are not available are generate
 replace. The report lists each replacement.
 
 Examples:
+  kr migrate rehearse --sample --detach
   kr migrate rehearse migration
   kr migrate rehearse migration --kafka /opt/kafka_2.13-3.9.2
   kr migrate rehearse --zk-data /backup/zk1 --chroot /kafka
@@ -45,6 +48,10 @@ Exit code 3 means that Kafka could not migrate the metadata or, with --kafka, th
 pub struct RehearseArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
+    /// Use a built-in sample cluster in place of your own
+    #[arg(long, help_heading = HEADING, conflicts_with = folder::ARG)]
+    #[arg(conflicts_with_all = ["kafka", "keep", "voters", "no_namespace"])]
+    pub(super) sample: bool,
     /// Directory of a Kafka 3.9 distribution: go through the whole migration with it
     #[arg(long, value_name = "DIR")]
     kafka: Option<PathBuf>,
@@ -81,7 +88,7 @@ impl RehearseArgs {
             password_secret: inputs.settings.password_secret.clone(),
         };
         let verdict = match files(&inputs.properties, &options, &Mask::default()) {
-            Ok(files) if inputs.folder.is_none() => {
+            Ok(files) if inputs.folder.is_none() && !inputs.is_sample => {
                 Verdict::of(&Facts { properties: &files.migrating(), ..inputs.facts() })
             }
             _ => inputs.verdict(),

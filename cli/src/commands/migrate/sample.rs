@@ -1,0 +1,116 @@
+//! The sample cluster of `--sample`, whose files are in `migrate/sample`.
+//!
+//! `kr migrate prepare` copies them into its folder, where they are ordinary inputs. The other commands parse the
+//! embedded text. The sample is never combined with the files or the nodes of a real cluster.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write as _};
+use std::path::Path;
+
+use kr_kafka::properties::Properties;
+use kr_migrate::source::dump::Dump;
+use kr_text::shell::operand;
+
+use super::folder::{Folder, OptionValues};
+use crate::commands::prelude::*;
+
+/// Folder of `kr migrate prepare --sample`, unless the user names one.
+pub(super) const DEFAULT_FOLDER: &str = "sample-migration";
+/// Hint for a command that got no input.
+pub(super) const HINT: &str =
+    "to try a sample cluster, use --sample with dry-run, prepare, check or rehearse";
+/// Directory of the sample's files in the folder of a migration.
+const DIRECTORY: &str = "sample";
+/// Options of a folder that neither select a cluster nor describe one.
+const ALLOWED_OPTIONS: [&str; 5] = ["config", "controller-dir", "metadata-version", "voters", "waivers"];
+
+/// File that is embedded in the program.
+struct SampleFile {
+    name: &'static str,
+    content: &'static [u8],
+}
+
+macro_rules! embed {
+    ($name:literal) => {
+        SampleFile { name: $name, content: include_bytes!(concat!("../../../../migrate/sample/", $name)) }
+    };
+}
+
+const README: SampleFile = embed!("README.txt");
+const ZOOKEEPER: SampleFile = embed!("zookeeper.json");
+const BROKERS: [SampleFile; 3] =
+    [embed!("broker-1.properties"), embed!("broker-2.properties"), embed!("broker-3.properties")];
+
+/// Returns the content of the sample's ZooKeeper.
+pub(super) fn dump() -> Dump {
+    Dump::read(ZOOKEEPER.content).expect("the embedded dump is valid")
+}
+
+/// Returns the settings of the sample's brokers.
+pub(super) fn brokers() -> Vec<Properties> {
+    BROKERS.iter().map(|file| Properties::parse(format!("{DIRECTORY}/{}", file.name), file.content)).collect()
+}
+
+/// Tells the user that the command works on the sample.
+///
+/// Returns a usage error if a typed option belongs to a real cluster.
+pub(super) fn select(typed: &OptionValues, context: &mut Context) -> Result<(), CliError> {
+    if let Some(name) = typed.names().find(|name| !ALLOWED_OPTIONS.contains(name)) {
+        let error = CliError::usage(format!("--{name} cannot be used with the sample cluster"));
+        return Err(error.hint("for your own cluster, use neither --sample nor the folder of the sample"));
+    }
+    deselect_context(context);
+    context.note("note: this is a sample cluster, not yours");
+    Ok(())
+}
+
+/// Keeps the name of the user's current context out of hints and JSON documents.
+pub(super) fn deselect_context(context: &mut Context) {
+    context.config.context = None;
+}
+
+/// Copies the sample into a folder, and makes the copy its input. Files of an earlier copy stay as they are.
+///
+/// Returns an error if the folder has other content, or if it cannot be written.
+pub(super) fn copy_into(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
+    let message = format!("cannot write the sample to {}", folder.path.display());
+    let has_files = fs::read_dir(&folder.path).is_ok_and(|mut entries| entries.next().is_some());
+    if has_files && !folder.stored.is_sample {
+        return Err(
+            CliError::usage(format!("{message}: the folder is not empty")).hint("specify a new folder")
+        );
+    }
+    write_missing_files(&folder.path.join(DIRECTORY))
+        .map_err(|error| CliError::failed(message).caused_by(error))?;
+    let directory = folder.absolute(context).join(DIRECTORY);
+    for (option, path) in [("zk-dump", directory.join(ZOOKEEPER.name)), ("properties", directory)] {
+        folder.stored.options.set(option, Some(path.display().to_string().as_str()));
+    }
+    folder.stored.is_sample = true;
+    // The next run must recognize the folder, even if the rest of this one fails.
+    folder.save(context)
+}
+
+fn write_missing_files(directory: &Path) -> io::Result<()> {
+    fs::create_dir_all(directory)?;
+    for file in [README, ZOOKEEPER].into_iter().chain(BROKERS) {
+        match File::create_new(directory.join(file.name)) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            created => created?.write_all(file.content)?,
+        }
+    }
+    Ok(())
+}
+
+/// Returns the next step in the repair of the sample: of its copy in a folder, or else of the embedded one.
+pub(super) fn repair_hint(folder: Option<&Path>) -> String {
+    match folder {
+        Some(folder) => format!(
+            "hint: edit the sample as {} describes, then run `kr migrate prepare {}`",
+            folder.join(DIRECTORY).join(README.name).display(),
+            operand(&folder.display().to_string()),
+        ),
+        None => "hint: to get a copy of the sample that you can repair, run `kr migrate prepare --sample`"
+            .to_owned(),
+    }
+}
