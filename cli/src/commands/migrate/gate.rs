@@ -39,21 +39,44 @@ Exit code 0 means go or done, 3 means no-go.";
 #[derive(Debug, Subcommand)]
 pub enum GateCommand {
     /// Check whether the controllers can be started
+    ///
+    /// Run this before you start the KRaft controllers for the first time. That step leads to phase B, in which the
+    /// controllers wait for the brokers.
     Controllers(GateArgs),
     /// Check whether brokers can restart in migration mode
+    ///
+    /// Run this when the controllers are waiting for the brokers. The copy of the metadata starts after the last
+    /// broker has restarted in migration mode.
     Brokers(GateArgs),
     /// Check whether brokers can restart in KRaft mode
+    ///
+    /// Run this after the metadata has been copied. The restarts lead to phase F, in which all brokers use KRaft
+    /// and a rollback is still possible.
     DualWrite(GateArgs),
     /// Check whether it is safe to finalize the migration, after which there is no way back
+    ///
+    /// Run this before you restart the controllers without the migration flag. After that step, ZooKeeper receives
+    /// no more changes.
     #[command(aliases = ["final", "finalise"])]
     Finalize(GateArgs),
     /// Check whether /controller and /migration can be deleted after the migration
+    ///
+    /// These two nodes remain in ZooKeeper after the migration is finalized. Run this before you delete them.
     CleanUp(GateArgs),
     /// Check whether KRaft brokers can go back to migration mode
+    ///
+    /// Run this before the first step of a rollback. That step is needed only for brokers that already run in KRaft
+    /// mode.
     RollbackHybrid(GateArgs),
     /// Check whether the controllers can stop, so that a broker takes over
+    ///
+    /// Run this before the second step of a rollback. That step stops the KRaft controllers and deletes /controller
+    /// and /migration in ZooKeeper.
     RollbackHandover(GateArgs),
     /// Check whether brokers can go back to ZooKeeper mode
+    ///
+    /// Run this before the last step of a rollback, when a broker is the controller again. That step restarts the
+    /// brokers without the migration settings.
     RollbackZookeeper(GateArgs),
 }
 

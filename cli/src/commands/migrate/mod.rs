@@ -45,39 +45,90 @@ use crate::dev_clusters::ClusterFromMetadata;
 #[derive(Debug, Subcommand)]
 pub enum MigrateCommand {
     /// Convert the metadata as Kafka would, without writing to the cluster
+    ///
+    /// Reads the metadata in ZooKeeper and converts it to KRaft records in memory. Shows whether the migration
+    /// would complete, the number of records of each type, and the problems that would stop it. Use --sample to try
+    /// it without a cluster.
     #[command(alias = "dryrun")]
     DryRun(dry_run::DryRunArgs),
     /// Store the inputs in a folder, and write the files, the scripts and the brief
+    ///
+    /// Reads the files of the brokers and the metadata in ZooKeeper, and writes the configuration of each node for
+    /// each phase. Then it runs the checks and prints a verdict, such as READY. Most other verbs take the folder in
+    /// place of the inputs.
     Prepare(prepare::PrepareArgs),
     /// Find problems that would make the migration fail
+    ///
+    /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
+    /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
     Check(check::CheckArgs),
     /// Try the migration on this machine, without data
+    ///
+    /// Starts a local cluster with the converted metadata, so that you can test your tools against it. This needs
+    /// no Java. With --kafka, Apache Kafka runs the whole migration and the rollback on a copy instead.
     Rehearse(rehearse::RehearseArgs),
     /// Check whether it is safe to start the next phase of the migration
+    ///
+    /// Each gate lists the conditions of one step and shows whether they hold. The generated scripts run a gate
+    /// before every change. A gate changes nothing.
     #[command(subcommand)]
     Gate(gate::GateCommand),
     /// Show the current phase, the next step and any problems
+    ///
+    /// Detects the phase from ZooKeeper and from the brokers and controllers that you specify. Raises an alarm if
+    /// metadata is about to be lost. Use --wait to wait for a phase in a script.
     Status(status::StatusArgs),
     /// Compare ZooKeeper with the metadata log of the controllers
+    ///
+    /// During dual write, the controllers also write metadata changes to ZooKeeper, and a rollback depends on that
+    /// copy. This command lists the differences between the two. Run it after the copy and before you finalize the
+    /// migration.
     Verify(verify::VerifyArgs),
     /// List the cleanup after the migration
+    ///
+    /// Looks for leftovers, such as obsolete settings in the files of the nodes and Kafka's nodes in ZooKeeper.
+    /// Prints a suggested action for each one, and removes nothing.
     Post(post::PostArgs),
     /// Write the server.properties of every node for every phase, and explain each change
+    ///
+    /// Derives the files of the controllers and the brokers from the brokers' current settings. Writes them only
+    /// with --out. `kr migrate prepare` includes this step.
     Config(config::ConfigArgs),
     /// Print the steps of the migration for this cluster, in order
+    ///
+    /// Lists the commands of each step, the problems to solve before it, and its rollback. Runs none of them. Use
+    /// --report to save the plan as Markdown, a shell script or an Ansible playbook.
     Plan(plan::PlanArgs),
     /// Print the steps back to ZooKeeper
+    ///
+    /// A rollback is possible until the migration is finalized. Its steps depend on the phase that the cluster has
+    /// reached. These commands change nothing in the cluster.
     #[command(subcommand)]
     Rollback(rollback::RollbackCommand),
     /// Print a one-page summary for decision makers: verdict, duration, risks and rollback
+    ///
+    /// Summarizes the checks and the plan without check numbers or commands. Also names the topics that a broker
+    /// restart makes unavailable, and the parts of the cluster that were not examined.
     Brief(brief::BriefArgs),
     /// Export ZooKeeper, run the checks and show what changed since the last run
+    ///
+    /// Run this from a scheduler in the weeks before a migration, to notice new problems early. Each run saves an
+    /// export and its reports, and compares its findings with those of the previous run.
     Nightly(nightly::NightlyArgs),
     /// Print every change of the migration as it happens
+    ///
+    /// Polls the state of the migration and prints one line for each change. Runs until you interrupt it, or for
+    /// the time in --for.
     Watch(watch::WatchArgs),
     /// Export the content of ZooKeeper to one document
+    ///
+    /// Reads Kafka's nodes from a running ensemble or from the files of a server, and writes them as JSON. Other
+    /// verbs read the document with --zk-dump, so they need no access to ZooKeeper.
     Export(export::ExportArgs),
     /// Measure how long a cluster has no controller or leader after a failure, with ZooKeeper and with KRaft
+    ///
+    /// Starts small clusters on this machine, kills the active controller and a partition leader, and times each
+    /// failover. Prints the median and the worst time. It does not use your cluster.
     Recovery(recovery::RecoveryArgs),
 }
 

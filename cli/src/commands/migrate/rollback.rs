@@ -34,8 +34,14 @@ With -o name, the output is empty if nothing has to be changed.";
 #[derive(Debug, Subcommand)]
 pub enum RollbackCommand {
     /// Print the steps back to ZooKeeper, and what would be lost
+    ///
+    /// Lists the commands that return the cluster to ZooKeeper mode from its current phase, or from the phase in
+    /// --from. Runs none of them. Use --report to save them as Markdown, a shell script or an Ansible playbook.
     Plan(Box<RollbackArgs>),
     /// Show the value that /controller_epoch needs before a broker takes over
+    ///
+    /// Compares /controller_epoch with the controller epochs of the partitions in ZooKeeper. Prints a new value if
+    /// the current one is too low, and does not write it.
     Epoch(Box<EpochArgs>),
 }
 
