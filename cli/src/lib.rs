@@ -18,13 +18,13 @@ pub mod context;
 pub mod dev_clusters;
 pub mod environment;
 pub mod error;
+mod guess;
 pub mod help;
 mod hint;
 pub mod input;
 pub mod io;
 pub mod journal;
 mod kafka_scripts;
-mod mistyped;
 pub mod output;
 mod output_schema;
 pub mod progress;
@@ -48,7 +48,7 @@ mod watch;
 use std::ffi::OsString;
 use std::num::ParseIntError;
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, FromArgMatches};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
@@ -61,6 +61,7 @@ use commands::{Cli, Command};
 use config::Config;
 use context::Context;
 use context::program::{NestedRun, Program};
+use guess::Guess;
 use output::{ViewOptions, watch_option};
 
 pub use environment::Environment;
@@ -90,7 +91,18 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let _zone = zone::choose(cli.global.utc);
     let config = match Config::load(&cli.global, &environment) {
         Ok(config) => config,
-        Err(error) => return error::report(error, &mut io),
+        Err(mut error) => {
+            // In other tools, `-c` and `--config` have other meanings.
+            let mut values = cli
+                .global
+                .context
+                .into_iter()
+                .chain(cli.global.config.map(|file| file.display().to_string()));
+            if values.any(|value| value.contains('=') || value.parse::<u64>().is_ok()) {
+                error.hints.splice(0..0, Guess::of(&tree::full(), &typed_words(&args)).hints());
+            }
+            return error::report(error, &mut io);
+        }
     };
     let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
     context.view = ViewOptions::of(&matches);
@@ -220,15 +232,20 @@ fn usage_error(error: &clap::Error, words: &[String]) -> String {
     if let Some(cause) = std::error::Error::source(error).filter(|cause| cause.is::<ParseIntError>()) {
         text = text.replace(&cause.to_string(), "use a whole number, such as 1000");
     }
-    let is_unknown = matches!(error.kind(), ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument);
-    let similar = || match error.get(ContextKind::InvalidSubcommand) {
-        Some(ContextValue::String(unknown)) => mistyped::similar_command(&words, unknown),
-        _ => None,
+    let guess = Guess::of(&tree::full(), words);
+    let is_option =
+        |word: String| word.trim_start_matches('-').starts_with(char::is_alphabetic) && word.starts_with('-');
+    let is_unknown = match error.kind() {
+        ErrorKind::UnknownArgument => {
+            error.get(ContextKind::InvalidArg).map(ToString::to_string).is_some_and(is_option)
+        }
+        kind => kind == ErrorKind::InvalidSubcommand,
     };
-    if let Some(advice) = is_unknown.then(|| mistyped::advice(&words)).flatten().or_else(similar) {
-        // This replaces clap's own suggestion, which only compares spellings.
-        let first = text.lines().next().unwrap_or_default();
-        text = format!("{first}\nhint: {advice}\n");
+    let hints = if is_unknown { guess.hints_or_help() } else { guess.hints() };
+    if hints.is_empty() {
+        return text;
     }
-    text
+    // The hints replace clap's own suggestions, which only compare spellings.
+    let message = text.split("\n\n").next().unwrap_or_default();
+    hints.iter().fold(format!("{message}\n"), |text, hint| format!("{text}hint: {hint}\n"))
 }

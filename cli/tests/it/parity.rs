@@ -57,6 +57,10 @@ fn every_row_has_a_valid_command_or_a_reason() {
 fn missing(root: &Command, line: &str) -> Option<String> {
     let mut command = root;
     for word in line.split_whitespace() {
+        let is_value = word.contains("VALUE") || !word.starts_with('-') && !command.has_subcommands();
+        if is_value {
+            continue;
+        }
         if word.starts_with('-') {
             let is_it = |arg: &clap::Arg| {
                 !arg.is_hide_set()
@@ -99,6 +103,7 @@ fn page() -> String {
     let mut text = format!(
         "# Apache Kafka's tools and `kr`\n\n\
          The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported.\n\
+         You can also type the line of a script after `kr`, which prints its translation. VALUE is the value of the flag.\n\
          `.ci/refresh` generates this page from `parity.tsv`.\n\n\
          Unless a table lists them, these flags are the same in `kr`:\n{}.\n",
         rows.len() - supported,

@@ -14,6 +14,16 @@ pub fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&
     (best.0 >= MIN_SIMILARITY).then_some(best.1)
 }
 
+/// Returns true if a word is a known name with one typing error, or the start of it. Short words that differ in one letter,
+/// such as `seek` and `peek`, are different words.
+pub fn is_typo(word: &str, known: &str) -> bool {
+    let word = word.to_lowercase();
+    let is_other_word = word.len() < 5 && strsim::hamming(&word, known) == Ok(1)
+        || word.chars().next() != known.chars().next();
+    word.len() >= 4 && known.starts_with(&word)
+        || strsim::damerau_levenshtein(&word, known) <= 1 && !is_other_word
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -30,6 +40,16 @@ mod tests {
             ("", None),
         ] {
             assert_eq!(nearest(typed, known.into_iter()), proposed, "{typed}");
+        }
+    }
+
+    #[test]
+    fn other_word_is_not_a_typo() {
+        for (word, known) in [("lst", "list"), ("tpoic", "topic"), ("topik", "topic"), ("desc", "describe")] {
+            assert!(is_typo(word, known), "{word}");
+        }
+        for (word, known) in [("seek", "peek"), ("restart", "start"), ("log", "lag"), ("reset", "resend")] {
+            assert!(!is_typo(word, known), "{word}");
         }
     }
 }

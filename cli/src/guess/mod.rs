@@ -1,0 +1,122 @@
+//! Translates a wrong guess into the command line that the user meant. The result is only printed, never run.
+//!
+//! A line is rewritten step by step: by [`rules`] for other tools, by the table of Kafka's [`scripts`], and by a
+//! [`search`] in the command tree. It is suggested only if the parser then knows all its words.
+
+mod rules;
+mod scripts;
+mod search;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsString;
+
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use kr_client::options::properties::is_secret;
+use kr_text::shell;
+
+use crate::split_line::SplitLine;
+use crate::tree;
+use rules::Rewritten;
+
+/// Maximum number of steps of a translation.
+const STEPS_MAX: usize = 100;
+/// Maximum number of command lines in a hint.
+const SUGGESTIONS_MAX: usize = 3;
+
+/// Results of translating a command line.
+#[derive(Debug, Default)]
+pub(crate) struct Guess {
+    /// Command lines that parse, as a shell reads them.
+    lines: Vec<String>,
+    /// Command lines with placeholders for their missing arguments.
+    incomplete: Vec<String>,
+    /// Advice, and reasons why flags were left out.
+    notes: Vec<String>,
+    /// Hint for a line that has no translation.
+    fallback: String,
+}
+
+impl Guess {
+    /// Translates the words after the name of the program.
+    pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
+        let mut guess = Self::default();
+        let mut pending = std::collections::VecDeque::from([typed.to_vec()]);
+        for step in 0..STEPS_MAX {
+            let Some(words) = pending.pop_front() else { break };
+            let mut line = SplitLine::of(root, &words);
+            line.rest.append(&mut line.between);
+            let own = [&line.path[..], &line.rest].concat();
+            let next = match rules::apply(&own) {
+                Some(Rewritten::Line(words)) => vec![words],
+                Some(Rewritten::Advice(advice)) => {
+                    guess.notes.push(advice.to_owned());
+                    continue;
+                }
+                None => match scripts::translate_flag(root, &line, &mut guess.notes) {
+                    Some(words) => vec![words],
+                    None if line.rest == ["--help"] => Vec::new(),
+                    None if line.command.has_subcommands() => search::commands(root, &line),
+                    None => Vec::from_iter(search::arguments(root, &line)),
+                },
+            };
+            if next.is_empty() {
+                guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
+                if step > 0 {
+                    guess.add(&[&line.leading[..], &own].concat());
+                }
+            }
+            pending.extend(next.into_iter().map(|words| [line.leading.clone(), words].concat()));
+        }
+        guess
+    }
+
+    fn add(&mut self, words: &[String]) {
+        let shown = words.iter().fold("kr".to_owned(), |line, word| format!("{line} {}", shown_word(word)));
+        let args: Vec<OsString> =
+            std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
+        match tree::parse(&args).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg)))
+        {
+            Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
+            Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
+                self.incomplete.push(format!("{shown} {}", missing.join(" ")));
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Returns the translations and the notes. It is empty if the meaning of the line is unknown.
+    pub(crate) fn hints(&self) -> Vec<String> {
+        let best = if self.lines.is_empty() { &self.incomplete } else { &self.lines };
+        let lines: Vec<String> = best.iter().take(SUGGESTIONS_MAX).map(|line| format!("`{line}`")).collect();
+        let question = (!lines.is_empty()).then(|| format!("did you mean {}?", lines.join(" or ")));
+        question.into_iter().chain(self.notes.iter().cloned()).collect()
+    }
+
+    /// Like [`Guess::hints`], but points to the nearest help if the meaning is unknown.
+    pub(crate) fn hints_or_help(self) -> Vec<String> {
+        Some(self.hints()).filter(|hints| !hints.is_empty()).unwrap_or(vec![self.fallback])
+    }
+}
+
+fn help_hint(line: &SplitLine<'_>) -> String {
+    let path: String = line.path.iter().flat_map(|name| [name, " "]).collect();
+    let items = if line.command.has_subcommands() { "commands" } else { "options" };
+    format!("list the {items} with `kr {path}--help`")
+}
+
+/// Quotes a word, and hides the value of a secret property.
+fn shown_word(word: &str) -> String {
+    let key = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
+    match key.split_once('=') {
+        Some((key, value)) if is_secret(key) || value.contains("password=") => {
+            shell::word(&word[..word.len() - value.len()]) + "SECRET"
+        }
+        _ => shell::word(word),
+    }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split_whitespace().map(str::to_owned).collect()
+}

@@ -1,0 +1,142 @@
+//! Looks for an unknown word in the command tree: in another place, under a synonym, or with a typing error.
+
+use clap::Command;
+use kr_text::spelling::is_typo;
+
+use super::rules::{self, Rewritten};
+use super::{scripts, words};
+use crate::split_line::{SplitLine, option_in};
+
+/// Verbs with the same meaning. A noun has at most one of each list as its own.
+const SYNONYMS: [&[&str]; 5] = [
+    &["list", "ls", "get"],
+    &["describe", "show", "info", "inspect", "status", "get", "view"],
+    &["create", "add", "new"],
+    &["delete", "del", "drop"],
+    &["set", "alter", "update", "edit"],
+];
+
+/// Nouns with the words that go before a name without a verb, as in `kr offsets orders`.
+const BEFORE_A_NAME: [(&str, &str); 8] = [
+    ("offset", "offset list"),
+    ("partition", "partition list"),
+    ("group offsets", "offset list --group"),
+    ("group member", "group describe --section members"),
+    ("topic config", "topic config get"),
+    ("broker config", "broker config get"),
+    ("group config", "group config get"),
+    ("undo", "undo apply"),
+];
+
+/// Returns the lines that may be meant by one that ends at a noun. They start with their command.
+pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>> {
+    let SplitLine { command, path, rest, .. } = line;
+    let with = |start: &str, rest: &[String]| vec![[path, &words(start)[..], rest].concat()];
+    let has = |verb: &&str| command.find_subcommand(verb).is_some();
+    let Some((word, after)) = rest.split_first().filter(|(word, _)| !word.starts_with('-')) else {
+        return ["list", "status", "info"]
+            .into_iter()
+            .find(has)
+            .map(|verb| with(verb, rest))
+            .unwrap_or_default();
+    };
+    let synonyms = SYNONYMS.iter().filter(|verbs| verbs.contains(&word.as_str())).copied().flatten().copied();
+    let script = scripts::command_of(word).filter(|_| path.is_empty());
+    if let Some(name) = script.or(synonyms.clone().find(has)).or((word == "help").then_some("--help")) {
+        return with(name, after);
+    }
+    if let Some(swapped) = noun_first(root, word, after).filter(|_| path.is_empty()) {
+        return vec![swapped];
+    }
+    // rpk has many nouns below `cluster`.
+    if path == &["cluster"] && root.find_subcommand(word).is_some() {
+        return vec![rest.clone()];
+    }
+    let below = named_below(command, word);
+    if !below.is_empty() {
+        return below.iter().flat_map(|found| with(found, after)).collect();
+    }
+    let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
+    let typos: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
+    match BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) {
+        Some((_, start)) if typos.is_empty() => {
+            vec![[&words(start)[..], if synonyms.count() > 0 { after } else { rest }].concat()]
+        }
+        _ => typos.iter().flat_map(|name| with(name, after)).collect(),
+    }
+}
+
+/// Reorders a line in the style of kubectl, such as `get topics` or `describe topic/orders`.
+fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String>> {
+    let (target, rest) = after.split_first()?;
+    let target: Vec<String> = target.splitn(2, '/').map(str::to_owned).collect();
+    let noun = match rules::apply(&target[..1]) {
+        Some(Rewritten::Line(renamed)) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
+        _ => root.find_subcommand(&target[0]),
+    };
+    let rest = [&target[1..], rest].concat();
+    let is_listing = ["get", "show", "list"].contains(&verb);
+    let start = match noun {
+        Some(noun) if noun.has_subcommands() => match rest.first().filter(|word| !word.starts_with('-')) {
+            None if is_listing => vec![noun.get_name()],
+            Some(_) if verb == "get" && ["topic", "group"].contains(&noun.get_name()) => {
+                vec![noun.get_name(), "describe"]
+            }
+            _ => vec![noun.get_name(), verb],
+        },
+        _ if is_listing && (noun.is_some() || !named_below(root, &target[0]).is_empty()) => {
+            vec![target[0].as_str()]
+        }
+        _ => return None,
+    };
+    Some(start.into_iter().map(str::to_owned).chain(rest).collect())
+}
+
+/// Returns the paths of the nearest commands with a name or alias below a noun.
+fn named_below(noun: &Command, word: &str) -> Vec<String> {
+    let mut level = vec![(String::new(), noun)];
+    while !level.is_empty() {
+        let children = level.iter().flat_map(|(path, command)| {
+            let visible = command.get_subcommands().filter(|inner| !inner.is_hide_set());
+            visible.map(move |inner| (format!("{path} {}", inner.get_name()), inner))
+        });
+        level = children.collect();
+        let is_named = |command: &Command| {
+            command.get_name() == word || command.get_all_aliases().any(|alias| alias == word)
+        };
+        let found: Vec<String> =
+            level.iter().filter(|(_, command)| is_named(command)).map(|(path, _)| path.clone()).collect();
+        if !found.is_empty() {
+            return found;
+        }
+    }
+    Vec::new()
+}
+
+/// Corrects the arguments of a known command.
+pub(super) fn arguments(root: &Command, line: &SplitLine<'_>) -> Option<Vec<String>> {
+    let SplitLine { command, path, rest, .. } = line;
+    let has_no_operand = rest.first().is_none_or(|word| word.starts_with('-'));
+    let renamed = |name| Some([words(name), rest.clone()].concat());
+    match (path.join(" ").as_str(), rest.split_last()) {
+        ("dev start", _) if has_no_operand => return renamed("dev up"),
+        ("dev stop", _) if rest.is_empty() => return renamed("dev down"),
+        ("consume" | "tail", Some((last, before))) if last == "-f" => {
+            return Some([path, before, &words("--follow")].concat());
+        }
+        ("topic describe", Some((last, before))) if last == "-c" => {
+            return Some([path, before, &words("--section configs")].concat());
+        }
+        _ => {}
+    }
+    let mut unknown = rest
+        .iter()
+        .enumerate()
+        .filter(|(_, word)| option_in(command, word).or(option_in(root, word)).is_none());
+    unknown.find_map(|(at, word)| {
+        let typed = word.strip_prefix("--")?.split('=').next()?;
+        let shown = command.get_arguments().chain(root.get_arguments()).filter(|arg| !arg.is_hide_set());
+        let name = shown.filter_map(clap::Arg::get_long).find(|name| is_typo(typed, name))?;
+        Some([path, &rest[..at], &[word.replacen(typed, name, 1)], &rest[at + 1..]].concat())
+    })
+}
