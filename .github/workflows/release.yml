@@ -9,6 +9,9 @@ on:
 permissions:
   contents: read
 
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 jobs:
   program:
     strategy:
@@ -23,8 +26,13 @@ jobs:
       TARGET: ${{ matrix.target }}
     steps:
       - uses: actions/checkout@v4
-      - run: rustup target add "$TARGET"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - run: packaging/build --target "$TARGET" --only program
+      - name: Check that the program starts a cluster
+        if: matrix.target == 'aarch64-apple-darwin' || matrix.target == 'x86_64-unknown-linux-gnu'
+        run: |
+          program=$(find target/packages -type f)
+          "$program" dev run -- "$program" broker list
       - uses: actions/upload-artifact@v4
         with:
           name: program-${{ matrix.target }}
@@ -44,6 +52,7 @@ jobs:
           pattern: program-*
           path: target/programs
           merge-multiple: true
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: printf -- '--binary=%s\n' target/programs/* | xargs packaging/build --only tarball --only deb --only wheel --only npm --only jar
       - name: Check that the tag is the version, and that the wheel works
         run: |
@@ -70,6 +79,7 @@ jobs:
         with:
           name: program-${{ matrix.target }}
           path: target/programs
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: packaging/build --binary target/programs/* --only image
       - uses: actions/upload-artifact@v4
         with:
@@ -128,7 +138,8 @@ jobs:
           podman login --username "$GITHUB_ACTOR" --password-stdin "${IMAGE%%/*}" <<<"$GITHUB_TOKEN"
           podman manifest create images
           for archive in kr-kafka-image-*.tar; do podman manifest add images "docker-archive:$archive"; done
-          podman manifest push --all images "docker://$IMAGE:${GITHUB_REF_NAME#v}"
+          # Testcontainers reads the tag as a version of Confluent Platform.
+          for tag in "${GITHUB_REF_NAME#v}" 8.0.0; do podman manifest push --all images "docker://$IMAGE:$tag"; done
         env:
           IMAGE: ${{ vars.IMAGE }}
           GITHUB_TOKEN: ${{ github.token }}

@@ -14,10 +14,19 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  # Warnings are errors, and each release of Rust has new ones.
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        # The weekly jobs and the job `promises` are together `.ci/run --full`.
+        parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick macos rust-clients random", "simulator mutants", "interop"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
@@ -31,16 +40,26 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-      - run: sudo apt-get update && sudo apt-get install --yes kcat zsh fish
-      - run: rustup target add aarch64-apple-darwin aarch64-unknown-linux-gnu
-      - if: github.event_name != 'schedule'
-        run: .ci/run
-      - if: github.event_name == 'schedule'
-        run: .ci/run --full
+      - run: >-
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+          --target aarch64-apple-darwin,aarch64-unknown-linux-gnu
+      - run: .ci/run ${{ matrix.parts }}
+        env:
+          KR_INTEROP_SUDO: 1
+
+  promises:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" 1.90 --profile minimal
+      - run: cargo install cargo-deny --version 0.19.0 --locked
+      - run: .ci/run oldest-rust dependencies
 
   macos:
     runs-on: macos-15
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo test --workspace --locked --no-fail-fast

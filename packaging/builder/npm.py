@@ -1,6 +1,7 @@
 """The npm package. It contains all programs, so it needs no install script and no other package."""
 
 import json
+import os
 from pathlib import Path
 
 from .files import LICENSE, ROOT, SUMMARY, VERSION, File, Files, below, read_tree, write_tar
@@ -12,6 +13,9 @@ SOURCES = ROOT / "packaging/node"
 def build(programs: list[Program], licences: Files, output: Path) -> Path:
     manifest = json.loads((SOURCES / "package.json").read_bytes())
     manifest |= {"version": VERSION, "description": SUMMARY, "license": LICENSE}
+    # Trusted publishing accepts a package only if it names the repository of the workflow.
+    if repository := os.environ.get("GITHUB_REPOSITORY"):
+        manifest["repository"] = {"type": "git", "url": f"git+{os.environ['GITHUB_SERVER_URL']}/{repository}.git"}
     del manifest["devDependencies"]
     files = {
         "package.json": File(json.dumps(manifest, indent=2).encode()),
