@@ -2,8 +2,10 @@
 //!
 //! Numbers, ids and the order of lines are ignored, because they differ between runs. `...` stands for any lines.
 
+use std::io::{Read, Write};
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use super::{User, text};
 
@@ -50,32 +52,40 @@ fn masked(line: &str) -> String {
     line.split_whitespace().map(word).collect::<Vec<String>>().join(" ")
 }
 
-/// Runs the commands of a page and compares their output.
-fn check(file: &str) {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file);
-    let examples = examples(&std::fs::read_to_string(page).expect("the page exists"));
-    assert!(examples.len() > 4, "{file} has examples");
-    let user = User::new();
+fn read(file: &str) -> String {
+    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file))
+        .expect("the page exists")
+}
+
+/// Runs a line in the user's home directory. Returns its exit code and all its output.
+fn shell(user: &User, line: &str) -> (Option<i32>, String) {
     let program =
         Path::new(env!("CARGO_BIN_EXE_kr")).parent().expect("the program is in a directory").display();
     let path = format!("{program}:{}", std::env::var("PATH").unwrap_or_default());
     let home = user.home.path().display().to_string();
+    // The default ports may be in use.
+    let line = line.replace("kr dev up -d", "kr dev up -d --port 0");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &format!("{{ {line}\n}} 2>&1")]).env_clear().env("HOME", &home).env("PATH", &path);
+    let output = shell.current_dir(&home).output().expect("a shell runs");
+    (output.status.code(), text(&output.stdout).replace(&home, "~"))
+}
+
+#[test]
+fn guide_matches_the_output_and_leaves_nothing_behind() {
+    let (user, examples) = (User::new(), examples(&read("docs/guide.md")));
+    assert!(examples.len() > 4);
     let mut first_broker: Option<String> = None;
     for Example { command, output } in examples {
-        // The default ports may be in use by other tests.
-        let mut line = command.replace("kr dev up -d", "kr dev up -d --port 0");
-        if let Some(address) = &first_broker {
-            line = line.replace("127.0.0.1:9092", address);
-        }
-        let mut shell = Command::new("sh");
-        shell.args(["-c", &format!("{{ {line}\n}} 2>&1")]).env_clear().env("HOME", &home).env("PATH", &path);
-        let printed = text(&shell.output().expect("a shell runs").stdout).replace(&home, "~");
+        let line = command.replace("127.0.0.1:9092", first_broker.as_deref().unwrap_or_default());
+        let (_, printed) = shell(&user, &line);
         if first_broker.is_none() {
             let servers = printed.lines().find_map(|line| line.strip_prefix("bootstrap "));
             first_broker = servers.and_then(|servers| servers.trim().split(',').next()).map(str::to_owned);
         }
-        compare(&format!("{file}: $ {command}"), &output, &printed);
+        compare(&command, &output, &printed);
     }
+    assert_eq!(shell(&user, "kr context list -o name && kr dev list -o name"), (Some(0), String::new()));
 }
 
 /// Checks that all lines of the example were printed, and no others unless the example contains `...`.
@@ -91,13 +101,38 @@ fn compare(example: &str, output: &[String], printed: &str) {
 }
 
 #[test]
-fn readme_matches_the_output() {
-    check("README.md");
+fn examples_of_the_readme_run_in_an_empty_home() {
+    let (user, page) = (User::new(), read("README.md"));
+    let blocks = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
+    let mut printed = String::new();
+    for line in blocks.flat_map(str::lines) {
+        let (code, output) = if line == "kr tui" { watch_failover(&user) } else { shell(&user, line) };
+        assert_eq!(code, Some(if line.ends_with("exits with 3") { 3 } else { 0 }), "{line}\n{output}");
+        printed += &output;
+    }
+    printed += &shell(&user, "bash -c '. ~/.bashrc; complete -p kr'").1;
+    for text in ["\norder-1\n", "\"committed\": 1", "FENCE", "this is a sample", "-F _clap_complete_kr"] {
+        assert!(printed.contains(text), "{text}\n{printed}");
+    }
 }
 
-#[test]
-fn guide_matches_the_output() {
-    check("docs/guide.md");
+/// Runs `kr tui` until it shows that a broker was fenced. Returns its exit code and that screen.
+fn watch_failover(user: &User) -> (Option<i32>, String) {
+    let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
+    pty.resize(pty_process::Size::new(60, 160)).unwrap();
+    let command = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear();
+    let mut child = command.env("HOME", user.home.path()).env("TERM", "xterm").spawn(pts).expect("kr runs");
+    let mut terminal = vt100::Parser::new(60.try_into().unwrap(), 160.try_into().unwrap(), 0);
+    let mut buffer = [0; 65536];
+    super::within(Duration::from_secs(120), || {
+        let count = (&pty).read(&mut buffer).expect("the screen is running");
+        terminal.process(&buffer[..count]);
+        terminal.screen().contents().contains("FENCE")
+    });
+    (&pty).write_all(b"q").unwrap();
+    // The end of the output is an error on Linux.
+    let _ = std::io::copy(&mut &pty, &mut std::io::sink());
+    (child.wait().unwrap().code(), terminal.screen().contents())
 }
 
 #[test]

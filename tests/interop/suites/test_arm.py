@@ -30,9 +30,9 @@ class Arm(ProjectTest):
         kr.unlink()
         kr.write_text(f'#!/bin/sh\nexec qemu-aarch64 -L /usr/aarch64-linux-gnu {pathlib.Path(self.program).absolute()} "$@"\n')
         kr.chmod(0o755)
-        example = (ROOT / "README.md").read_text().split("$ kr dev up -d\n")[1].split("```")[0]
+        example = (ROOT / "README.md").read_text().split("kr dev up -d\n")[1].split("```")[0]
         # Under qemu, a program cannot start itself again, so the shell puts it in the background.
         start = "mkfifo ready; kr dev up --port 0 --ephemeral --ready-fd 3 3>ready & trap 'kill $! || true' ERR; read -r _ <ready"
-        commands = re.findall(r"^\$ (.*)$", example, re.MULTILINE)
+        commands = [*example.splitlines(), "kr dev down"]
         output = self.project.type(start, *commands, "wait", f"rm -r {self.project.state}/*")
         self.assert_all_in(output, "created\n", "1 record written\n", "\norder-1\n", 'cluster "dev" was')
