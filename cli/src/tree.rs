@@ -8,7 +8,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
 use crate::args::GlobalArgs;
-use crate::commands::{Cli, dev};
+use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::{metrics, watch_option};
 use crate::{schemas, vocabulary};
@@ -24,7 +24,7 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     static IS_FIRST: AtomicBool = AtomicBool::new(true);
     // Building all commands would take a fifth of the time that a dev cluster needs to start. Errors and help need them.
     if let Some(Ok(parsed)) =
-        only_dev_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
+        only_named_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
     {
         return Ok(parsed);
     }
@@ -42,11 +42,31 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     parsed
 }
 
-/// Returns a root with one command, if the line begins with `kr dev` and a verb.
-fn only_dev_command(words: &[OsString]) -> Option<Command> {
-    let verb = words.get(2).filter(|_| words[1] == "dev")?;
-    let verb = dev::DevCommand::augment_subcommands(Command::new("dev")).find_subcommand(verb)?.clone();
-    Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(Command::new("dev").subcommand(verb)))
+/// Returns a root with one command, if the line begins with a common one.
+fn only_named_command(words: &[OsString]) -> Option<Command> {
+    type Augment = fn(Command) -> Command;
+    const COMMON: [(&str, Augment); 13] = [
+        ("acl", commands::acl::AclCommand::augment_subcommands),
+        ("broker", commands::broker::BrokerCommand::augment_subcommands),
+        ("cluster", commands::cluster::ClusterCommand::augment_subcommands),
+        ("consume", commands::consume::ConsumeArgs::augment_args),
+        ("context", commands::context::ContextCommand::augment_subcommands),
+        ("dev", dev::DevCommand::augment_subcommands),
+        ("group", commands::group::GroupCommand::augment_subcommands),
+        ("offset", commands::OffsetCommand::augment_subcommands),
+        ("partition", commands::partition::PartitionCommand::augment_subcommands),
+        ("produce", commands::produce::ProduceArgs::augment_args),
+        ("quota", commands::quota::QuotaCommand::augment_subcommands),
+        ("reassign", commands::reassign::ReassignCommand::augment_subcommands),
+        ("topic", commands::TopicOrRecordsCommand::augment_subcommands),
+    ];
+    let first = words.get(1)?;
+    let (name, augment) = COMMON.into_iter().find(|(name, _)| first == name)?;
+    let mut command = augment(Command::new(name));
+    if command.has_subcommands() {
+        command = Command::new(name).subcommand(command.find_subcommand(words.get(2)?)?.clone());
+    }
+    Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(command))
 }
 
 fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
@@ -234,8 +254,9 @@ mod tests {
 
     #[test]
     fn partial_tree_reports_the_same_errors_as_the_full_tree() {
-        let root = full();
-        let lines = leaves(&root).into_iter().map(|leaf| leaf.path).chain(
+        let mut root = full();
+        let paths: Vec<String> = leaves(&root).into_iter().map(|leaf| leaf.path).collect();
+        let lines = paths.into_iter().chain(
             ["", "t list", "topics", "topik", "-c topic group list", "--context topic dev up", "group lst"]
                 .map(str::to_owned),
         );
@@ -248,7 +269,7 @@ mod tests {
                     .filter(|w| !w.is_empty())
                     .map(Into::into)
                     .collect();
-                let wanted = root.clone().try_get_matches_from(&words).err().map(|error| error.to_string());
+                let wanted = root.try_get_matches_from_mut(&words).err().map(|error| error.to_string());
                 assert_eq!(parse(&words).err().map(|error| error.to_string()), wanted, "{words:?}");
             }
         }
