@@ -269,7 +269,7 @@ mod tests {
     #[test]
     fn every_command_accepts_the_options_that_it_gets() {
         let target = Target { cluster: " -c test".to_owned(), ..target() };
-        let root = (crate::PROGRAM.tree)();
+        let root = crate::tree::full();
         for leaf in crate::tree::leaves(&root).iter().filter(|leaf| !leaf.is_hidden) {
             let noun = leaf.path.split(' ').next().unwrap();
             let has_name = leaf.command.get_arguments().any(|arg| arg.get_long() == Some("name"));

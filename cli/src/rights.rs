@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn tables_name_existing_commands_and_options() {
-        let root = (crate::PROGRAM.tree)();
+        let root = crate::tree::full();
         let find = |path: &str| {
             path.split(' ').fold(&root, |command, word| command.find_subcommand(word).expect(path))
         };

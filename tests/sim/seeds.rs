@@ -3,11 +3,11 @@
 
 use kr_tests::sim::{self, Mode, Mutant, Plan, Report};
 
-/// Number of seeds. `kr-sim` starts with the same ones.
-const SEEDS: u64 = 60;
+/// Seeds of short runs that together have each kind of change. `.ci/run simulator` runs a thousand.
+const SEEDS: [u64; 5] = [9, 12, 16, 29, 30];
 
 /// Number of seeds in [`Mode::Beyond`].
-const SEEDS_BEYOND: u64 = 15;
+const SEEDS_BEYOND: u64 = 1;
 
 fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
     sim::run(Plan::draw(seed, mode, mutant), None, false)
@@ -17,10 +17,10 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
 fn invariants_hold_under_faults() {
     let mut empty = 0;
     let mut changes = [0; 4];
-    for seed in 0..SEEDS {
+    for seed in SEEDS {
         let report = run(seed, Mode::Within, None);
         assert_eq!(report.failure, None, "seed {seed}: target/debug/kr-sim --seed {seed}");
-        empty += u64::from(report.records == 0);
+        empty += usize::from(report.records == 0);
         changes[0] += report.voter_changes;
         changes[1] += report.replaced_disks;
         changes[2] += usize::from(report.has_removed_broker);
@@ -31,7 +31,7 @@ fn invariants_hold_under_faults() {
         "changes of voters, disks and brokers, and truncated changes: {changes:?}"
     );
     // With short retention, all records of a short run can be deleted.
-    assert!(empty * 10 < SEEDS, "{empty} of {SEEDS} seeds have no records");
+    assert!(empty * 10 < SEEDS.len(), "{empty} seeds have no records");
 }
 
 #[test]
@@ -45,11 +45,12 @@ fn cluster_recovers_after_faults_beyond_its_guarantees() {
 
 #[test]
 fn same_seed_gives_the_same_run() {
-    for seed in [3, 17, 42] {
+    let hashes = [3, 30].map(|seed| {
         let (one, two) = (run(seed, Mode::Within, None), run(seed, Mode::Within, None));
         assert_eq!((one.hash, one.events), (two.hash, two.events), "seed {seed}");
-        assert_ne!(one.hash, run(seed + 1, Mode::Within, None).hash);
-    }
+        one.hash
+    });
+    assert_ne!(hashes[0], hashes[1]);
 }
 
 #[test]

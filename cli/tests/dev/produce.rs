@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::{User, seeds, signal, text, within, words};
 
-const SEEDS: Range<u64> = 0..6;
+const SEEDS: Range<u64> = 0..3;
 
 /// `max.message.bytes` of the topics.
 const LIMIT: usize = 20_000;

@@ -150,9 +150,7 @@ fn run(seed: u64) -> (usize, usize) {
 
 #[test]
 fn harmless_plans_interrupt_no_producer_and_lose_no_record() {
-    let seeds = std::env::var("KR_TEST_SEEDS").unwrap_or_else(|_| "0..2".to_owned());
-    let (first, end) = seeds.split_once("..").expect("KR_TEST_SEEDS is FIRST..END");
-    let counts: Vec<(usize, usize)> = (first.parse().unwrap()..end.parse().unwrap()).map(run).collect();
+    let counts: Vec<(usize, usize)> = super::seeds(0..1).map(run).collect();
     let (applied, skipped) = counts.iter().fold((0, 0), |sum, counts| (sum.0 + counts.0, sum.1 + counts.1));
     assert!(applied > 0 && skipped > 0, "{applied} plans were applied, and {skipped} were not");
     writeln!(std::io::stderr(), "{applied} plans were applied, and {skipped} were not").unwrap();

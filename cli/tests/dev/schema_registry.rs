@@ -17,8 +17,7 @@ struct Registry {
 impl Registry {
     fn up(user: &User, more: &[&str]) -> Self {
         let registry = format!("--schema-registry={}", super::lasting_port());
-        let up =
-            user.item(&[&["dev", "up", "-d", "--port", &super::lasting_port(), &registry], more].concat());
+        let up = user.item(&[&["dev", "up", "-d", "--port", "0", &registry], more].concat());
         Self { address: up["schema_registry_url"].as_str().unwrap().split_once("://").unwrap().1.to_owned() }
     }
 

@@ -52,10 +52,11 @@ fn examples_of_the_help_are_valid_commands() {
     let mut found = Vec::new();
     examples(&root, &mut found);
     assert!(found.len() > 20, "examples are found: {found:?}");
+    let mut parser = root.clone();
     let wrong: Vec<String> = found
         .iter()
         .filter_map(|(of, line)| {
-            let error = tree::full().try_get_matches_from(words(line)).err()?;
+            let error = parser.try_get_matches_from_mut(words(line)).err()?;
             Some(format!("{of}: {line}: {error}"))
         })
         .collect();

@@ -170,15 +170,24 @@ fn watch_fails_if_the_first_run_fails() {
 /// Returns the completions for the last word.
 fn completions(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
     let home = tempfile::tempdir().unwrap();
-    let output = program(cluster)
-        .env("KR_COMPLETE", "bash")
-        .env("_CLAP_COMPLETE_INDEX", (words.len() - 1).to_string())
-        .env("_CLAP_IFS", "\n")
-        .env("HOME", home.path())
-        .arg("--")
-        .args(words)
-        .output()
-        .unwrap();
+    let complete = || {
+        program(cluster)
+            .env("KR_COMPLETE", "bash")
+            .env("_CLAP_COMPLETE_INDEX", (words.len() - 1).to_string())
+            .env("_CLAP_IFS", "\n")
+            .env("HOME", home.path())
+            .arg("--")
+            .args(words)
+            .output()
+            .unwrap()
+    };
+    // Completion waits only briefly for a cluster, so its cache is filled first.
+    for listing in ["refresh-topic", "refresh-group"] {
+        let mut refresh = program(cluster);
+        refresh.env("KR_COMPLETE", listing).env("HOME", home.path()).args(["--", "kr"]);
+        assert!(refresh.output().unwrap().status.success());
+    }
+    let output = complete();
     assert_eq!((output.status.code(), output.stderr.as_slice()), (Some(0), &b""[..]));
     String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
 }

@@ -341,9 +341,8 @@ fn recording_contains_the_frames_that_were_displayed() {
     terminal.wait_text("URP !");
     terminal.write("7");
     terminal.wait_text("FENCE");
-    // Record for some seconds.
-    let (begin, seconds) = (Instant::now(), Duration::from_secs(4));
-    terminal.wait("some seconds", |_| begin.elapsed() > seconds);
+    let count = terminal.output.0.lock().unwrap().frames.len();
+    terminal.wait("more frames", |output| output.frames.len() >= count + 10);
     terminal.write("q");
     assert!(terminal.end().success());
     terminal.assert_restored();
@@ -354,14 +353,16 @@ fn recording_contains_the_frames_that_were_displayed() {
     let (file, to) = (file.to_str().unwrap(), page.to_str().unwrap());
     let frames = terminal.output.0.lock().unwrap().frames.clone();
     // Several messages may arrive between two frames, so some moments were never displayed.
-    let moments = ["-0s", "-400ms", "-800ms", "-1200ms", "-1600ms", "-2s", "-2400ms", "-2800ms"];
-    let is_same = |moment: &&&str| {
-        kr(home, &["tui", "--replay", file, "--at", moment, "--ascii", "--export", to]);
-        frames.contains(&trimmed(&std::fs::read_to_string(&page).unwrap()))
-    };
-    let same = moments.iter().filter(is_same).count();
-    let shown = std::fs::read_to_string(&page).unwrap();
-    assert!(same >= 5, "{same} of {} pages were on the screen; the last one is\n{shown}", moments.len());
+    let replayed = (0..300).map(|step| {
+        kr(
+            home,
+            &["tui", "--replay", file, "--at", &format!("-{}ms", step * 100), "--ascii", "--export", to],
+        );
+        trimmed(&std::fs::read_to_string(&page).unwrap())
+    });
+    let mut same = BTreeSet::new();
+    let found = replayed.filter(|frame| frames.contains(frame) && same.insert(frame.clone())).take(3).count();
+    assert_eq!(found, 3, "only these replayed pages were on the screen: {same:#?}");
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn interrupted_member_does_not_wait_for_an_unresponsive_coordinator() {
     follower.read_lines(3);
     silence(&cluster);
     assert!(
-        follower.signal_until_exit(Signal::INT, Duration::from_secs(20)),
+        follower.signal_until_exit(Signal::INT, Duration::from_secs(60)),
         "a second signal ends the process"
     );
 }

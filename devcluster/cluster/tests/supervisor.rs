@@ -11,7 +11,12 @@ use kr_devcluster::{Action, Cluster, ClusterDir, Fault, Remote, Spec, State, Tar
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn spec() -> Spec {
-    Spec { port: Some(kr_test_support::machine::reserve_ports()), ..Spec::named("test") }
+    Spec { port: Some(0), ..Spec::named("test") }
+}
+
+/// Returns a cluster whose ports no other test takes while it is down.
+fn lasting_spec() -> Spec {
+    Spec { port: Some(kr_test_support::machine::reserve_ports()), ..spec() }
 }
 
 async fn start(root: &Path, spec: &Spec) -> Cluster {
@@ -51,7 +56,7 @@ async fn act(cluster: &Cluster, action: Action, target: &str) -> String {
 #[tokio::test]
 async fn cluster_keeps_identity_and_ports_over_down_and_up() {
     let root = tempfile::tempdir().expect("a directory");
-    let cluster = start(root.path(), &spec()).await;
+    let cluster = start(root.path(), &lasting_spec()).await;
     let first = cluster.state();
     assert_eq!(first.nodes.len(), 3);
     assert_eq!(cluster.status().await.state, "ready");
@@ -72,8 +77,9 @@ async fn cluster_keeps_identity_and_ports_over_down_and_up() {
 #[tokio::test]
 async fn cluster_that_crashed_comes_up_again() {
     let root = tempfile::tempdir().expect("a directory");
+    let spec = lasting_spec();
     for _ in 0..3 {
-        let cluster = start(root.path(), &spec()).await;
+        let cluster = start(root.path(), &spec).await;
         cluster.crash().await;
     }
 }
@@ -270,7 +276,7 @@ async fn ephemeral_cluster_that_crashed_is_not_resumed() {
 #[tokio::test]
 async fn more_brokers_join_on_the_next_up() {
     let root = tempfile::tempdir().expect("a directory");
-    start(root.path(), &Spec { nodes: Some(1), ..spec() }).await.down().await;
+    start(root.path(), &Spec { nodes: Some(1), ..lasting_spec() }).await.down().await;
     let cluster = start(root.path(), &Spec { nodes: Some(2), ..Spec::named("test") }).await;
     let status = cluster.status().await;
     assert_eq!(status.nodes.len(), 2);

@@ -102,6 +102,9 @@ fn frames() -> Vec<(Kind, Bytes)> {
     frames.flatten().collect()
 }
 
+/// True in `.ci/run random`, which tries more frames.
+const IS_LONG: bool = option_env!("KR_TEST_LONG").is_some();
+
 /// Invalid lengths and counts, encoded as four bytes or as varints.
 const BAD_LENGTHS: [&[u8]; 6] = [
     &[0x7f, 0xff, 0xff, 0xff],
@@ -152,7 +155,8 @@ fn check_random_frames() {
         frame.extend(tail);
         (kind, frame)
     });
-    let config = Config { failure_persistence: None, ..Config::with_cases(20_000) };
+    let config =
+        Config { failure_persistence: None, ..Config::with_cases(if IS_LONG { 20_000 } else { 2_000 }) };
     TestRunner::new(config)
         .run(&strategy, |(kind, frame)| {
             kind.check(&Bytes::from(frame), &"at random");
@@ -179,7 +183,7 @@ fn check_large_frames() {
                 } else {
                     count.to_be_bytes().to_vec()
                 };
-                body.resize(body.len() + count as usize, filler);
+                body.append(&mut vec![filler; count as usize]);
                 let body = Bytes::from(body);
                 let length = body.len();
                 let peak = peak_of(|| drop(message::decode_response(row.key, version, body.clone())))

@@ -2,7 +2,7 @@
 //!
 //! Tokio's own paused clock jumps to the next timer while a response is still on its way. This one advances by a tick
 //! only after the runtime and the fake clusters of its thread have each had a turn. So time that is spent computing, or
-//! waiting for a core, does not count. It never runs faster than real time, which other threads and processes keep using.
+//! waiting for a core, does not count. On an idle machine, it runs a few times as fast as real time.
 
 use std::cell::RefCell;
 use std::io;
@@ -13,6 +13,8 @@ use tokio::runtime::{Builder, Handle, Id, Runtime};
 use tokio::sync::mpsc;
 
 const TICK: Duration = Duration::from_millis(10);
+/// Real time before each tick, in which other threads and processes can run.
+const PAUSE: Duration = Duration::from_millis(2);
 
 thread_local! {
     /// Runtimes of the fake clusters that this thread has started.
@@ -41,7 +43,7 @@ pub fn start() {
     // Tokio does not advance a paused clock while a blocking task runs. This one ends with the runtime.
     tokio::task::spawn_blocking(move || {
         while requests.blocking_recv().is_some() {
-            std::thread::sleep(TICK);
+            std::thread::sleep(PAUSE);
             let servers = servers.lock().unwrap().clone();
             servers.iter().for_each(wait_for_turn);
             let _ = send_tick.blocking_send(());

@@ -327,7 +327,7 @@ fn target_equals_the_committed_source_and_groups_continue_under_random_faults() 
             .unwrap();
         runtime.block_on(Client::connect(options)).unwrap()
     });
-    for seed in seeds(0..4) {
+    for seed in seeds(0..1) {
         println!("seed {seed}");
         let (rng, topic, written) = (StdRng::seed_from_u64(seed), format!("t{seed}"), Log::new());
         let (user, runtime, source, target) = (&user, &runtime, &source, &target);

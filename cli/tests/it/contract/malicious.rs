@@ -15,9 +15,8 @@ use super::super::{Ran, Setting};
 use super::rows::{Effect, Row};
 use super::{TestRun, check_rule, check_rule_with_workers, cluster_commands, has_json_output};
 
-/// Time limit for a command. On an idle machine, each ends within 5 s. Other processes may slow it down, and a command
-/// that waits for its deadline needs 30.
-const TIME_LIMIT: Duration = Duration::from_secs(20);
+/// Timeout of the commands, for which none may wait. On an idle machine, each ends within 5 s.
+const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 /// Memory limit of a process, in KiB for `ulimit -d`.
 const MEMORY_KIB: &str = "100000";
@@ -95,7 +94,7 @@ fn responses_cannot_affect_the_terminal() {
         Ok(())
     });
     let showing = showing.into_inner().unwrap();
-    for leaf in ["acl list", "cluster info", "group describe", "logdir list", "topic config get"] {
+    for leaf in ["acl list", "cluster info", "group describe", "quota list", "topic config get"] {
         assert!(showing.contains(leaf), "the text did not reach `kr {leaf}`, only {showing:?}");
     }
 }
@@ -116,6 +115,10 @@ fn run_with_limits(row: &Row, spoil: fn(&Seen<'_>, Vec<u8>) -> Reply) -> Result<
         .args(test.words(row.leaf, row.args, consent(row)))
         .env_clear()
         .envs([("HOME", test.home.path().as_os_str()), ("KR_PASSWORD", "geheim".as_ref())])
+        .envs(
+            ["KR_DEFAULT_API_TIMEOUT_MS", "KR_REQUEST_TIMEOUT_MS"]
+                .map(|name| (name, TIME_LIMIT.as_millis().to_string())),
+        )
         .stdin(Stdio::from(std::fs::File::open(input).unwrap()))
         .output()
         .unwrap();

@@ -34,7 +34,13 @@ fn number(name: &str) -> Option<u64> {
 fn run_seeds(plan: fn(u64, Mutants) -> Plan, count: u64) -> impl Iterator<Item = Sim> {
     let seeds = match number("SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("SEEDS").unwrap_or(count),
+        None => {
+            0..number("SEEDS").unwrap_or(if option_env!("KR_TEST_LONG").is_some() {
+                count
+            } else {
+                count / 7
+            })
+        }
     };
     seeds.map(move |seed| {
         let mut sim = Sim::new(plan(seed, Mutants::default()), seed);
@@ -81,7 +87,9 @@ fn assert_detected(name: &str, mutants: Mutants) {
 
 fn assert_detected_in(plan: fn(u64, Mutants) -> Plan, name: &str, mutants: Mutants) {
     let seeds = number("SEEDS").unwrap_or(200) * 5;
-    let is_detected = (0..seeds).any(|seed| Sim::new(plan(seed, mutants), seed).run().is_err());
+    // Two bugs are rarely detected, so the seeds that are known to detect them come first.
+    let is_detected =
+        [362, 47].into_iter().chain(0..seeds).any(|seed| Sim::new(plan(seed, mutants), seed).run().is_err());
     assert!(is_detected, "{name} was not detected within {seeds} seeds");
 }
 

@@ -200,7 +200,7 @@ async fn throttled_producer_pauses_and_its_records_do_not_expire() {
         }
         Reply::Raw(frame)
     });
-    let began = std::time::Instant::now();
+    let began = tokio::time::Instant::now();
     for offset in 0..2 {
         assert_eq!(send(&producer, "t", 1).await.remove(0).unwrap(), Some(offset));
     }

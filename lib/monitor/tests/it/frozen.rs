@@ -163,6 +163,7 @@ fn polled(cluster: &FakeCluster) -> (mpsc::Receiver<ClusterUpdate>, mpsc::Unboun
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
+    kr_test_support::clock::start();
     tokio::spawn(poller::run(PollOptions::new(options), intents, sender));
     (receiver, wants)
 }
@@ -183,6 +184,7 @@ async fn successor_of_a_frozen_controller_is_found_before_any_timeout() {
     let mut options = Options { request_timeout: hour, timeout: hour, ..Options::default() };
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
+    kr_test_support::clock::start();
     tokio::spawn(observer::run(Client::connect(options).await.unwrap(), sender));
     let listening = timeout(LEADER_TIMEOUT, async {
         loop {
@@ -253,6 +255,7 @@ async fn log_with_records_of_a_later_kafka_is_not_followed() {
     let mut options = Options::default();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
+    kr_test_support::clock::start();
     tokio::spawn(observer::run(Client::connect(options).await.unwrap(), sender));
     let first = timeout(LEADER_TIMEOUT, receiver.recv())
         .await

@@ -32,6 +32,7 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let (wants, intents) = mpsc::unbounded_channel();
     let measured = (0..SHOWN).map(|number| format!("events.stream-{number:05}").into()).collect();
     wants.send(PollerCommand::Focus(DisplayedContent { measured, ..DisplayedContent::default() })).unwrap();
+    kr_test_support::clock::start();
     tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
     let (mut partitions, mut polls, mut reports, mut requests) = (0, 0, 0, 0);
     let (mut counted, mut largest) = (0, 0);

@@ -37,6 +37,7 @@ fn poll(bootstrap: &[String]) -> Polled {
     client.set_bootstrap(bootstrap).unwrap();
     let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
+    kr_test_support::clock::start();
     tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
     Polled { receiver, wants }
 }

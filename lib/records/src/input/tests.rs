@@ -26,6 +26,9 @@ fn values(input: &[u8], step: usize, cut: Cut) -> Vec<String> {
 }
 
 proptest! {
+    // Each read clears a large buffer, which is slow without optimisation.
+    #![proptest_config(ProptestConfig::with_cases(if option_env!("KR_TEST_LONG").is_some() { 256 } else { 32 }))]
+
     #[test]
     fn records_are_split_at_delimiters_for_any_read_size(
         records in prop::collection::vec("[a-c-]{0,5}", 0..6),
@@ -65,6 +68,9 @@ fn json_records(input: &str, json_layout: JsonLayout) -> Vec<String> {
 }
 
 proptest! {
+    // Each read clears a large buffer, which is slow without optimisation.
+    #![proptest_config(ProptestConfig::with_cases(if option_env!("KR_TEST_LONG").is_some() { 256 } else { 32 }))]
+
     #[test]
     fn json_values_and_array_elements_are_found_for_any_layout_and_read_size(
         items in prop::collection::vec((any::<f64>(), "[]\\[{},\"\n a]{0,4}", any::<bool>()), 0..5),

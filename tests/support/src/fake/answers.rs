@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopicResponse};
+use kr_wire::header::RequestHeader;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::leader_hint::CurrentLeader;
 use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
@@ -15,7 +16,14 @@ use kr_wire::produce::{
 use kr_wire::topic_ref::TopicRef;
 
 use super::state::{FakeState, FakeTopic, TxnStep};
-use super::{Seen, changes, share};
+use super::{changes, share};
+
+/// Request that a broker received.
+pub struct Seen<'a> {
+    pub node: i32,
+    pub header: &'a RequestHeader,
+    pub body: &'a Bytes,
+}
 
 /// Answers a request. `None` closes the connection, as brokers do for an unsupported version.
 pub fn answer(state: &mut FakeState, seen: &Seen<'_>) -> Option<Vec<u8>> {

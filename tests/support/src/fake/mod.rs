@@ -21,14 +21,8 @@ use tokio::sync::watch;
 
 use crate::{clock, machine};
 
+pub use answers::Seen;
 pub use state::{FakeState, batch};
-
-/// Request that a broker received.
-pub struct Seen<'a> {
-    pub node: i32,
-    pub header: &'a RequestHeader,
-    pub body: &'a Bytes,
-}
 
 /// Reaction of a script other than a regular response.
 pub enum Reply {

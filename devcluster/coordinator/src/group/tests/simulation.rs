@@ -20,7 +20,7 @@ use crate::{GroupConfig, GroupRequest, GroupResponse, GroupShard, Replayed, Toke
 
 const PARTITIONS: u8 = 6;
 const STEPS: usize = 1_000;
-const SEEDS: u64 = 300;
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 300 } else { 20 };
 
 #[derive(Clone, Debug, PartialEq)]
 enum Stage {

@@ -47,7 +47,8 @@ fn recover(disk: &MemDisk, recovery_point: Offset) -> Log {
 
 #[test]
 fn cleaning_killed_at_any_operation_loses_no_records() {
-    for seed in 0..6 {
+    let seeds = if option_env!("KR_TEST_LONG").is_some() { 0..6 } else { 1..2 };
+    for seed in seeds {
         let before = MemDisk::new(seed);
         let (mut chance, mut written) = (Chance(seed), Written::new());
         let mut log = open(&before, compacted());

@@ -18,7 +18,7 @@ use crate::group::tests::{Join, Rig};
 use crate::{GroupConfig, GroupResponse, GroupShard, Mutants, Replayed, Token};
 
 const STEPS: usize = 1_000;
-const SEEDS: u64 = 200;
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 200 } else { 12 };
 
 /// Request whose response the client waits for.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -17,7 +17,7 @@ use crate::group::tests::Rig;
 use crate::{GroupConfig, GroupResponse, GroupShard, Replayed, Token};
 
 const STEPS: usize = 1_000;
-const SEEDS: u64 = 150;
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 150 } else { 10 };
 
 struct Client {
     process: &'static str,

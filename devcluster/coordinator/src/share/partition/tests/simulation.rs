@@ -11,7 +11,7 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::*;
 
-const SEEDS: u64 = 500;
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 500 } else { 100 };
 const STEPS: usize = 300;
 const MEMBERS: [&str; 3] = ["a", "b", "c"];
 
