@@ -22,7 +22,7 @@ const START: &str = "`kr ";
 const SELECTION: [&str; 5] = ["-b", "--bootstrap-server", "--bootstrap-controller", "-c", "--context"];
 
 /// Options with which a command uses no cluster.
-const WITHOUT_CLUSTER: [&str; 3] = ["--help", "--list", "--version"];
+const WITHOUT_CLUSTER: [&str; 4] = ["--help", "--list", "--sample", "--version"];
 
 /// Fields and columns whose text is written by `kr`. All others may contain data, which must not be changed.
 const ADVICE_FIELDS: [&str; 18] = [

@@ -101,7 +101,7 @@ impl InputArgs {
     /// Returns a usage error if an input of a real cluster was specified.
     pub(super) fn use_sample(&mut self, context: &mut Context) -> Result<(), CliError> {
         self.uses_embedded_sample = true;
-        sample::select(&self.folder.typed, context)
+        sample::select(self.folder.typed.names(), context)
     }
 
     /// Reads all inputs.

@@ -121,6 +121,26 @@ impl Item for PreparedFolder {
 
 published!(PreparedFolder, "migrate prepare");
 
+/// Copies the sample into a folder, and makes the copy its input. Files of an earlier copy stay as they are.
+///
+/// Returns an error if the folder has other content, or if it cannot be written.
+fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
+    let message = format!("cannot write the sample to {}", folder.path.display());
+    let has_files = folder.path.read_dir().is_ok_and(|mut entries| entries.next().is_some());
+    if has_files && !folder.stored.is_sample {
+        return Err(
+            CliError::usage(format!("{message}: the folder is not empty")).hint("specify a new folder")
+        );
+    }
+    sample::write_missing_files(&folder.path).map_err(|error| CliError::failed(message).caused_by(error))?;
+    for (option, path) in sample::inputs_in(&folder.absolute(context)) {
+        folder.stored.options.set(option, Some(path.display().to_string().as_str()));
+    }
+    folder.stored.is_sample = true;
+    // The next run must recognize the folder, even if the rest of this one fails.
+    folder.save(context)
+}
+
 /// Runs `kr migrate prepare`.
 pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let typed = args.inputs.folder.typed.lasting(&context.environment)?;
@@ -181,10 +201,10 @@ fn open_folder(args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliE
     let mut folder =
         Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
     if args.sample || folder.stored.is_sample {
-        sample::select(&args.inputs.folder.typed, context)?;
+        sample::select(args.inputs.folder.typed.names(), context)?;
     }
     if args.sample {
-        sample::copy_into(&mut folder, context)?;
+        copy_sample(&mut folder, context)?;
     }
     Ok(folder)
 }

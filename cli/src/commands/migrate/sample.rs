@@ -5,20 +5,18 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kr_kafka::properties::Properties;
 use kr_migrate::source::dump::Dump;
 use kr_text::shell::operand;
 
-use super::folder::{Folder, OptionValues};
 use crate::commands::prelude::*;
 
 /// Folder of `kr migrate prepare --sample`, unless the user names one.
 pub(super) const DEFAULT_FOLDER: &str = "sample-migration";
 /// Hint for a command that got no input.
-pub(super) const HINT: &str =
-    "to try a sample cluster, use --sample with dry-run, prepare, check or rehearse";
+pub(super) const HINT: &str = "to try a sample cluster, run `kr migrate dry-run --sample`";
 /// Directory of the sample's files in the folder of a migration.
 const DIRECTORY: &str = "sample";
 /// Options of a folder that neither select a cluster nor describe one.
@@ -54,8 +52,11 @@ pub(super) fn brokers() -> Vec<Properties> {
 /// Tells the user that the command works on the sample.
 ///
 /// Returns a usage error if a typed option belongs to a real cluster.
-pub(super) fn select(typed: &OptionValues, context: &mut Context) -> Result<(), CliError> {
-    if let Some(name) = typed.names().find(|name| !ALLOWED_OPTIONS.contains(name)) {
+pub(super) fn select<'a>(
+    mut typed: impl Iterator<Item = &'a str>,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    if let Some(name) = typed.find(|name| !ALLOWED_OPTIONS.contains(name)) {
         let error = CliError::usage(format!("--{name} cannot be used with the sample cluster"));
         return Err(error.hint("for your own cluster, use neither --sample nor the folder of the sample"));
     }
@@ -69,30 +70,10 @@ pub(super) fn deselect_context(context: &mut Context) {
     context.config.context = None;
 }
 
-/// Copies the sample into a folder, and makes the copy its input. Files of an earlier copy stay as they are.
-///
-/// Returns an error if the folder has other content, or if it cannot be written.
-pub(super) fn copy_into(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
-    let message = format!("cannot write the sample to {}", folder.path.display());
-    let has_files = fs::read_dir(&folder.path).is_ok_and(|mut entries| entries.next().is_some());
-    if has_files && !folder.stored.is_sample {
-        return Err(
-            CliError::usage(format!("{message}: the folder is not empty")).hint("specify a new folder")
-        );
-    }
-    write_missing_files(&folder.path.join(DIRECTORY))
-        .map_err(|error| CliError::failed(message).caused_by(error))?;
-    let directory = folder.absolute(context).join(DIRECTORY);
-    for (option, path) in [("zk-dump", directory.join(ZOOKEEPER.name)), ("properties", directory)] {
-        folder.stored.options.set(option, Some(path.display().to_string().as_str()));
-    }
-    folder.stored.is_sample = true;
-    // The next run must recognize the folder, even if the rest of this one fails.
-    folder.save(context)
-}
-
-fn write_missing_files(directory: &Path) -> io::Result<()> {
-    fs::create_dir_all(directory)?;
+/// Writes the files of the sample into a folder. Files of an earlier copy stay as they are.
+pub(super) fn write_missing_files(folder: &Path) -> io::Result<()> {
+    let directory = folder.join(DIRECTORY);
+    fs::create_dir_all(&directory)?;
     for file in [README, ZOOKEEPER].into_iter().chain(BROKERS) {
         match File::create_new(directory.join(file.name)) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
@@ -100,6 +81,12 @@ fn write_missing_files(directory: &Path) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+/// Returns the options that select the copy in a folder.
+pub(super) fn inputs_in(folder: &Path) -> [(&'static str, PathBuf); 2] {
+    let directory = folder.join(DIRECTORY);
+    [("zk-dump", directory.join(ZOOKEEPER.name)), ("properties", directory)]
 }
 
 /// Returns the next step in the repair of the sample: of its copy in a folder, or else of the embedded one.

@@ -142,7 +142,7 @@ impl FolderArg {
                     error.hint("use the folder of the sample with dry-run, prepare, check or rehearse")
                 );
             }
-            sample::select(&self.typed, context)?;
+            sample::select(self.typed.names(), context)?;
         } else if let ([export], false) = (folder.stored.options.get("zk-dump"), self.typed.has_source()) {
             context.note(&format!(
                 "note: ZooKeeper is read from the export {export}; use --zookeeper for its current state"
