@@ -498,10 +498,6 @@ impl Layers<'_> {
             if self.store.contexts.is_empty() {
                 error = error.hint("no contexts are defined; use -b HOST:PORT");
             }
-            // In kcat, -c limits the number of records.
-            if name.value.parse::<u64>().is_ok() {
-                error = error.hint("-c selects a context; to limit the number of records, use -n");
-            }
             if let Some(near) = spelling::nearest(&name.value, self.store.contexts.keys().map(String::as_str))
             {
                 error = error.hint(format!("did you mean \"{near}\"?"));
@@ -617,8 +613,6 @@ mod tests {
         let error = load(flags(&[], Some("tow"), &[]), &[]).unwrap_err();
         assert_eq!(error.kind, Kind::Config);
         assert_eq!(error.hints, ["available contexts: one, two", "did you mean \"two\"?"]);
-        let error = load(flags(&[], Some("5"), &[]), &[]).unwrap_err();
-        assert_eq!(error.hints[1], "-c selects a context; to limit the number of records, use -n");
     }
 
     /// In all these cases, the current context exists but must not be used.

@@ -85,7 +85,7 @@ pub(super) fn translate_flag(
     line: &SplitLine<'_>,
     notes: &mut Vec<String>,
 ) -> Option<Vec<String>> {
-    for at in foreign_flags(root, line) {
+    for at in foreign_flags(root, line).into_iter().filter(|_| !line.path.is_empty()) {
         for equivalent in equivalents(line, &line.rest[at]) {
             if let Some(words) =
                 equivalent.strip_prefix("kr ").and_then(|text| replaced(root, line, at, text))

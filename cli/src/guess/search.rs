@@ -74,6 +74,9 @@ fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String
         Some(Rewritten::Line(renamed)) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
         _ => root.find_subcommand(&target[0]),
     };
+    // In `kr use dev` and `kr explain t`, the second word is a name.
+    let is_general = SYNONYMS.concat().contains(&verb) || named_below(root, verb).is_empty();
+    let noun = noun.filter(|noun| target[0].len() > 1 && (is_general || !named_below(noun, verb).is_empty()));
     let rest = [&target[1..], rest].concat();
     let is_listing = ["get", "show", "list"].contains(&verb);
     let start = match noun {
@@ -87,6 +90,7 @@ fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String
         _ if is_listing && (noun.is_some() || !named_below(root, &target[0]).is_empty()) => {
             vec![target[0].as_str()]
         }
+        _ if verb == "get" => vec!["describe", target[0].as_str()],
         _ => return None,
     };
     Some(start.into_iter().map(str::to_owned).chain(rest).collect())
@@ -101,8 +105,9 @@ fn named_below(noun: &Command, word: &str) -> Vec<String> {
             visible.map(move |inner| (format!("{path} {}", inner.get_name()), inner))
         });
         level = children.collect();
+        let has_name = level.iter().any(|(_, command)| command.get_name() == word);
         let is_named = |command: &Command| {
-            command.get_name() == word || command.get_all_aliases().any(|alias| alias == word)
+            command.get_name() == word || !has_name && command.get_all_aliases().any(|alias| alias == word)
         };
         let found: Vec<String> =
             level.iter().filter(|(_, command)| is_named(command)).map(|(path, _)| path.clone()).collect();
@@ -117,9 +122,13 @@ fn named_below(noun: &Command, word: &str) -> Vec<String> {
 pub(super) fn arguments(root: &Command, line: &SplitLine<'_>) -> Option<Vec<String>> {
     let SplitLine { command, path, rest, .. } = line;
     let has_no_operand = rest.first().is_none_or(|word| word.starts_with('-'));
+    let is_global =
+        |pair: &[String]| option_in(root, &pair[0]).is_some_and(|(_, length)| length == pair.len());
     let renamed = |name| Some([words(name), rest.clone()].concat());
     match (path.join(" ").as_str(), rest.split_last()) {
         ("dev start", _) if has_no_operand => return renamed("dev up"),
+        ("topic describe", _) if rest.chunks(2).all(is_global) => return renamed("partition list"),
+        ("migrate prepare", None) => return renamed("migrate prepare --sample"),
         ("dev stop", _) if rest.is_empty() => return renamed("dev down"),
         ("consume" | "tail", Some((last, before))) if last == "-f" => {
             return Some([path, before, &words("--follow")].concat());

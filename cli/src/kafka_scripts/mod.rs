@@ -63,7 +63,7 @@ const SCRIPTS: [Script; 21] = [
     replaced("kafka-delegation-tokens", "token"),
     replaced("kafka-delete-records", "topic trim"),
     replaced("kafka-features", "feature"),
-    replaced("kafka-get-offsets", "topic offsets"),
+    replaced("kafka-get-offsets", "offset list"),
     replaced("kafka-leader-election", "partition leaders"),
     replaced("kafka-log-dirs", "logdir"),
     supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {

@@ -74,8 +74,8 @@ fn contexts_are_listed_chosen_and_used() {
     [exit 2]
     [stderr]
     error: there is no context "5" in FILE
+    hint: did you mean `kr consume here --limit 5`?
     hint: available contexts: one
-    hint: -c selects a context; to limit the number of records, use -n
     "#);
 }
 
