@@ -96,7 +96,7 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         .term_width(columns.map_or(WIDTH_MAX, usize::from).min(WIDTH_MAX))
         .help_template(TEMPLATE)
         .before_help(about.cloned().unwrap_or_default())
-        .after_help(format!("{}\n\n{footer}", unbroken(&examples)).trim_start().to_owned());
+        .after_help(format!("{}\n\n{footer}", after_options(&examples, is_long)).trim_start().to_owned());
     with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
 }
 
@@ -167,12 +167,26 @@ fn compact(mut arg: Arg, is_long: bool) -> Arg {
     arg.help(help).hide_default_value(true).next_line_help(is_positional)
 }
 
-fn unbroken(examples: &str) -> String {
+/// Returns true if a paragraph after the options has sentences, and neither examples nor a table.
+pub(crate) fn is_prose(paragraph: &str) -> bool {
+    !paragraph.lines().any(|line| line.starts_with(' '))
+}
+
+/// Prepares the text after the options for wrapping. Only `--help` has its prose.
+fn after_options(text: &str, is_long: bool) -> String {
     let line = |line: &str| {
-        let is_example = line.starts_with("  ") && line.contains("kr ");
-        if is_example { line.replace(' ', NO_BREAK_SPACE) } else { line.to_owned() }
+        if line.starts_with("  ") && line.contains("kr ") {
+            line.replace(' ', NO_BREAK_SPACE)
+        } else {
+            line.to_owned()
+        }
     };
-    examples.lines().map(line).collect::<Vec<_>>().join("\n")
+    let paragraphs = text.split("\n\n").filter(|paragraph| is_long || !is_prose(paragraph));
+    let paragraphs = paragraphs.map(|paragraph| match is_prose(paragraph) {
+        true => paragraph.replace('\n', " "),
+        false => paragraph.lines().map(line).collect::<Vec<_>>().join("\n"),
+    });
+    paragraphs.collect::<Vec<_>>().join("\n\n")
 }
 
 /// Adds headings to a long list of commands. They are indented, so that all commands stay in the section `Commands:`,

@@ -207,25 +207,4 @@ mod tests {
             assert!(*shell == Shell::Nushell || script.contains(VARIABLE), "{shell:?}");
         }
     }
-
-    #[test]
-    fn line_is_read_like_the_program_reads_it() {
-        for (line, wanted) in [
-            ("kr -c dev topic desc", "describe"),
-            ("kr --profile group topic -c list desc", "describe"),
-            ("kr group reset g --to ear", "earliest"),
-            ("kr offset reset g --to=la", "--to=latest"),
-            ("kr topic create t -C cleanup.policy=d", "cleanup.policy=delete"),
-            ("kr topic config set t cleanup.policy=compact,d", "cleanup.policy=compact,delete"),
-            (
-                "kr broker config set 1 unclean.leader.election.enable=f",
-                "unclean.leader.election.enable=false",
-            ),
-            ("kr -X security.protocol=SASL_S", "security.protocol=SASL_SSL"),
-            ("kr topic list -X security.prot", "security.protocol="),
-        ] {
-            let found = candidates(&TypedLine::parse(line).into_words(), &Environment::default());
-            assert_eq!(Vec::from_iter(found.iter().map(|(value, _)| value)), [wanted], "{line}");
-        }
-    }
 }

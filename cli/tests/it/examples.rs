@@ -130,7 +130,8 @@ fn commands_that_messages_suggest_are_in_backticks() {
 fn commands_in_messages_exist_and_have_these_options() {
     let found = commands_in_all_messages();
     let mut root = tree::full();
-    let wrong = found.iter().filter_map(|(file, line)| {
+    // The parser does not see `kr help`.
+    let wrong = found.iter().filter(|(_, line)| line != "kr help options").filter_map(|(file, line)| {
         let words = words(line).into_iter().take_while(|word| word != "...");
         let error = root.try_get_matches_from_mut(words).err()?;
         // Messages may leave out values or write placeholders for them.

@@ -92,13 +92,16 @@ fn manual_pages_are_printed_and_installed() {
 
 #[test]
 fn manual_pages_have_a_description_a_synopsis_and_related_pages() {
-    let read =
-        |file: &str| fs::read_to_string(root().join("man").join(file)).expect(file).replace("\\-", "-");
+    let pages = man::pages(kr::tree::full());
+    let read = |file: &str| {
+        String::from_utf8_lossy(&pages.iter().find(|page| page.file == file).expect(file).text)
+            .replace("\\-", "-")
+    };
     let section = |page: &str, title: &str| {
         page.split("\n.SH ").find_map(|part| part.strip_prefix(title)).expect(title).trim().to_owned()
     };
-    for file in found(&root().join("man")) {
-        let page = read(&file);
+    for file in pages.iter().map(|page| &page.file) {
+        let page = read(file);
         assert!(section(&page, "DESCRIPTION").ends_with('.'), "{file} only repeats its title");
         for related in section(&page, "\"SEE ALSO\"").lines().next().unwrap().split(", ") {
             read(&related.replace("(1)", ".1"));

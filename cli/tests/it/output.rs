@@ -335,3 +335,21 @@ fn sorting_by_a_field_without_values_causes_a_warning() {
     let ran = kr_on(&cluster(), &["partition", "list", "--sort-by", "target_replicas"]);
     assert_eq!(ran.stderr, "warning: --sort-by has no effect: no item has a value for \"target_replicas\"\n");
 }
+
+#[test]
+fn completion_reads_the_line_like_the_program_and_offers_values() {
+    let cluster = cluster();
+    for (line, wanted) in [
+        ("kr -c dev topic desc", "describe"),
+        ("kr --profile group topic -c list desc", "describe"),
+        ("kr group reset g --to ear", "earliest"),
+        ("kr offset reset g --to=la", "--to=latest"),
+        ("kr topic create t -C cleanup.policy=d", "cleanup.policy=delete"),
+        ("kr topic config set t cleanup.policy=compact,d", "cleanup.policy=compact,delete"),
+        ("kr broker config set 1 unclean.leader.election.enable=f", "unclean.leader.election.enable=false"),
+        ("kr -X security.protocol=SASL_S", "security.protocol=SASL_SSL"),
+        ("kr topic list -X security.prot", "security.protocol="),
+    ] {
+        assert_eq!(completions(&cluster, &Vec::from_iter(line.split(' '))), [wanted], "{line}");
+    }
+}

@@ -4,6 +4,7 @@ use clap::Command;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
+use crate::help::is_prose;
 use crate::split_line::SplitLine;
 
 /// Sections of kr(1), each with its terms and their meanings.
@@ -114,8 +115,12 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
         end.control("PP", [])
             .text([roman("kr(1) has the global options, such as -b and -c, and the exit codes.")]);
     }
-    let man =
-        Man::new(own).title(&name).source(concat!("kr ", env!("CARGO_PKG_VERSION"))).manual("kr manual");
+    // An empty date would be left out, and the later fields would move.
+    let man = Man::new(own)
+        .title(&name)
+        .date(" ")
+        .source(concat!("kr ", env!("CARGO_PKG_VERSION")))
+        .manual("kr manual");
     let mut text = Vec::new();
     let written = (|| {
         man.render_title(&mut text)?;
@@ -134,17 +139,24 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
     ManPage { file: format!("{name}.1"), text: (preamble + &body).into_bytes() }
 }
 
-/// Adds the text after the options. Its lines are not joined.
+/// Adds the text after the options of the help: notes, and then the examples.
 fn add_examples(command: &Command, roff: &mut Roff) {
-    let Some(text) = command.get_after_long_help().or(command.get_after_help()) else { return };
-    for (index, line) in text.to_string().lines().enumerate() {
-        match line {
-            "Examples:" => roff.control("SH", ["EXAMPLES"]).control("nf", []),
-            _ if index == 0 => roff.control("SH", ["NOTES"]).control("nf", []).text([roman(line)]),
-            _ => roff.text([roman(line)]),
-        };
+    let text = command
+        .get_after_long_help()
+        .or(command.get_after_help())
+        .map(ToString::to_string)
+        .unwrap_or_default();
+    let (examples, notes): (Vec<&str>, Vec<&str>) =
+        text.split_terminator("\n\n").partition(|paragraph| paragraph.starts_with("Examples:\n"));
+    for (title, paragraphs) in [("NOTES", notes), ("EXAMPLES", examples)] {
+        if !paragraphs.is_empty() {
+            roff.control("SH", [title]);
+        }
+        for paragraph in paragraphs {
+            roff.control("PP", []).control(if is_prose(paragraph) { "fi" } else { "nf" }, []);
+            roff.text([roman(paragraph.trim_start_matches("Examples:\n"))]);
+        }
     }
-    roff.control("fi", []);
 }
 
 /// Returns the pages of the commands that a description names, and that of the parent command.
