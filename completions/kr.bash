@@ -3,7 +3,8 @@ _clap_complete_kr() {
     COMPREPLY=()
     while IFS= read -r candidate; do
         [[ -z $candidate ]] || COMPREPLY+=("$candidate")
-    done <<< "$(KR_COMPLETE=bash KR_COMPLETE_LINE="${line:0:${COMP_POINT-0}}" kr -- "${words[@]}")"
+    done <<< "$(KR_COMPLETE=bash KR_COMPLETE_LINE="${line:0:${COMP_POINT-0}}" \
+        KR_COMPLETE_REST="${line:${COMP_POINT-0}}" kr -- "${words[@]}")"
     if [[ ${#COMPREPLY[@]} == 1 && ${COMPREPLY[0]} == *[=/:] ]]; then
         if type compopt > /dev/null 2>&1; then
             compopt -o nospace 2> /dev/null

@@ -15,10 +15,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     --version(-V)             # Print version
   ]
 
@@ -37,10 +37,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev up roles" [] {
@@ -124,7 +124,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
   ]
@@ -157,10 +157,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev run roles" [] {
@@ -234,7 +234,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
     ...command: string        # Command with its arguments
@@ -255,10 +255,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev fixture start roles" [] {
@@ -323,7 +323,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
   ]
@@ -347,10 +347,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev status output" [] {
@@ -379,10 +379,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev env output" [] {
@@ -411,10 +411,10 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev list output" [] {
@@ -443,9 +443,9 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Add and remove nodes of a running cluster, or replace their disks
@@ -463,10 +463,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev node add roles" [] {
@@ -503,7 +503,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -535,10 +535,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     node: string              # Id of the node
   ]
 
@@ -569,10 +569,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     node: string              # Id of the node
   ]
 
@@ -591,10 +591,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev snapshot save output" [] {
@@ -623,10 +623,10 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     snapshot: string          # Name of the snapshot
   ]
 
@@ -656,10 +656,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     snapshot: string          # Name of the snapshot
   ]
 
@@ -689,9 +689,9 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev snapshot delete output" [] {
@@ -720,9 +720,9 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...snapshots: string      # Names of the snapshots
   ]
 
@@ -744,10 +744,10 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
   ]
 
@@ -791,7 +791,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -832,7 +832,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -853,10 +853,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev fault add from" [] {
@@ -913,7 +913,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -945,10 +945,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev fault wait output" [] {
@@ -977,10 +977,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Ids of the rules [default: all]
   ]
 
@@ -1011,10 +1011,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Ids of the rules
   ]
 
@@ -1045,10 +1045,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1079,10 +1079,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1114,10 +1114,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1147,10 +1147,43 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
+  ]
+
+  def "nu-complete kr dev restart output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Shut nodes down cleanly and start them again
+  export extern "kr dev restart" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev restart output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1181,10 +1214,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1214,10 +1247,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1247,10 +1280,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
   ]
 
@@ -1283,10 +1316,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1318,10 +1351,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1353,10 +1386,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
 
@@ -1388,10 +1421,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...groups: string         # Groups of any protocol
   ]
 
@@ -1421,10 +1454,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev acls output" [] {
@@ -1456,10 +1489,10 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev add-user output" [] {
@@ -1488,10 +1521,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     user: string              # Name of the user; CN=NAME gives a certificate the principal User:CN=NAME, as in Strimzi
   ]
 
@@ -1526,7 +1559,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -1564,7 +1597,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -1619,7 +1652,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
     ...directories: path      # Log directories of stopped brokers and controllers, or directories that contain them
@@ -1641,10 +1674,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Create, list, describe, configure and delete topics
@@ -1662,10 +1695,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr topic list output" [] {
@@ -1703,10 +1736,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name?: string             # Only show the topic with this name
   ]
 
@@ -1744,10 +1777,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -1786,7 +1819,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -1825,10 +1858,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -1859,10 +1892,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic
     count: string             # New total number of partitions
   ]
@@ -1900,7 +1933,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -1923,10 +1956,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr topic config get output" [] {
@@ -1959,10 +1992,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -1996,10 +2029,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
 
@@ -2032,10 +2065,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic; add more with -t
     ...keys: string           # Keys to remove
   ]
@@ -2070,10 +2103,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
 
@@ -2107,10 +2140,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
 
@@ -2139,10 +2172,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic
     other?: string            # Topic to compare with [default: the defaults of the cluster]
   ]
@@ -2151,7 +2184,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show the latest or earliest offsets, or those at a given time
+  # Same as `kr offset list`
   export extern "kr topic offsets" [
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat names as regular expressions that match whole names
@@ -2177,7 +2210,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
@@ -2217,10 +2250,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -2252,10 +2285,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -2289,10 +2322,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -2322,10 +2355,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -2369,7 +2402,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr topic produce partitioner" # How a key selects its partition
+    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -2406,7 +2439,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -2482,7 +2515,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -2504,10 +2537,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr group list output" [] {
@@ -2542,10 +2575,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     pattern?: string          # Only show the group with this name
   ]
 
@@ -2583,7 +2616,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -2622,10 +2655,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -2659,10 +2692,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -2706,7 +2739,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -2747,10 +2780,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -2758,7 +2791,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Export committed offsets to a file
+  # Same as `kr offset export`
   export extern "kr group export" [
     --group(-g): string       # Same as GROUP
     --regex                   # Treat GROUP as regular expressions that match whole names
@@ -2785,7 +2818,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
@@ -2825,7 +2858,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -2860,10 +2893,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     from: string              # Group to copy offsets from
     to: string                # Group to copy offsets to; created if it does not exist
   ]
@@ -2900,14 +2933,14 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
-  # Delete committed offsets
+  # Delete committed offsets, as `kr offset delete` does
   export extern "kr group offsets" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2922,7 +2955,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
@@ -2932,7 +2965,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Delete committed offsets of topics that no member reads
+  # Same as `kr offset delete`
   export extern "kr group offsets delete" [
     --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
     --all-topics              # All topics in which the group has committed offsets
@@ -2956,7 +2989,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
@@ -2978,10 +3011,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr group member remove output" [] {
@@ -3014,10 +3047,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
   ]
 
@@ -3050,10 +3083,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -3072,10 +3105,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr group internal-topics delete output" [] {
@@ -3106,10 +3139,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -3128,10 +3161,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr group regex check output" [] {
@@ -3159,10 +3192,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...patterns: string       # Regular expressions with the syntax of RE2
   ]
 
@@ -3181,10 +3214,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr group config get output" [] {
@@ -3212,10 +3245,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...keys: string           # Only show these configs
   ]
@@ -3246,10 +3279,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...configs: string        # Configs to set
   ]
@@ -3280,10 +3313,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...keys: string           # Configs to remove
   ]
@@ -3314,10 +3347,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -3336,10 +3369,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr partition list output" [] {
@@ -3377,10 +3410,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -3412,10 +3445,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
@@ -3434,10 +3467,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr partition leaders elect output" [] {
@@ -3472,10 +3505,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
@@ -3511,10 +3544,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
@@ -3546,10 +3579,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
@@ -3581,11 +3614,221 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
+  ]
+
+  # List, reset, export, import and delete offsets
+  export extern "kr offset" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr offset list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the offsets of topics, or the committed offsets of groups
+  export extern "kr offset list" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names
+    --prefix                  # Treat names as name prefixes
+    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970
+    --partition(-p): string   # Only show these partitions, such as 0,2,4-7
+    --group(-g): string       # Show the committed offsets of this group; may be repeated
+    --output(-o): string@"nu-complete kr offset list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topic names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr offset reset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Reset the committed offsets of consumer groups
+  export extern "kr offset reset" [
+    --group(-g): string       # Same as GROUP
+    --regex                   # Treat GROUP as regular expressions that match whole names
+    --prefix                  # Treat GROUP as name prefixes
+    --all-groups              # Select all groups
+    --to: string              # New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION, group:OTHER, file:FILE
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --all-topics              # All topics in which the group has committed offsets
+    --wait-empty: string      # Wait up to this long for the members of a group to leave
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr offset reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Group names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr offset export output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Export committed offsets to a file
+  export extern "kr offset export" [
+    --group(-g): string       # Same as GROUP
+    --regex                   # Treat GROUP as regular expressions that match whole names
+    --prefix                  # Treat GROUP as name prefixes
+    --all-groups              # Select all groups
+    --topic(-t): string       # Only export this topic, or some of its partitions; may be repeated
+    --csv                     # Write CSV as Kafka's own tools do (the default)
+    --json                    # Write one JSON document; same as -o json
+    --output(-o): string@"nu-complete kr offset export output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Group names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr offset import output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Commit the offsets in a file
+  export extern "kr offset import" [
+    --group(-g): string       # Same as GROUP
+    --topic(-t): string       # Only import this topic, or some of its partitions; may be repeated
+    --wait-empty: string      # Wait up to this long for the members of a group to leave
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr offset import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    file: string              # File with the offsets; `-` is standard input
+    ...names: string          # Group names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr offset delete output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delete committed offsets of topics that no member reads
+  export extern "kr offset delete" [
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --all-topics              # All topics in which the group has committed offsets
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr offset delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    group: string             # Name of the group
   ]
 
   def "nu-complete kr produce partitioner" [] {
@@ -3628,7 +3871,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # How a key selects its partition
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -3665,7 +3908,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -3741,7 +3984,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -3816,7 +4059,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -3861,10 +4104,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     topic: string             # Topic with the dead letters
   ]
 
@@ -3917,10 +4160,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
@@ -3939,10 +4182,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr schema list output" [] {
@@ -3974,10 +4217,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     subject?: string          # List the versions of this subject
   ]
 
@@ -4015,10 +4258,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     schema: string            # SUBJECT for its latest version, SUBJECT@VERSION, the id or GUID of a schema, or a file
   ]
 
@@ -4054,10 +4297,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     old: string               # Earlier schema: SUBJECT[@VERSION], an id or a file. Alone, it is compared with the version before it
     new?: string              # Later schema
   ]
@@ -4099,10 +4342,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...schemas: string        # A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema. - is standard input
   ]
 
@@ -4140,10 +4383,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     subject: string           # Subject, such as orders-value for the values of the topic orders
     file: path                # Schema file: Avro, Protobuf or JSON Schema; - is standard input
   ]
@@ -4175,10 +4418,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # SUBJECT for all its versions, or SUBJECT@VERSION
   ]
 
@@ -4197,10 +4440,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr schema compatibility get output" [] {
@@ -4228,10 +4471,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     subject?: string          # Subject [default: the default of the registry]
   ]
 
@@ -4266,10 +4509,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     subject?: string          # Subject, which need not exist yet
     level: string@"nu-complete kr schema compatibility set level" # Compatibility level
   ]
@@ -4300,10 +4543,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     subject: string           # Subject
   ]
 
@@ -4322,10 +4565,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr key partition partitioner" [] {
@@ -4359,7 +4602,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4396,7 +4639,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4427,10 +4670,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr doctor fail_on" [] {
@@ -4465,7 +4708,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4504,7 +4747,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4541,7 +4784,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4571,7 +4814,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4593,10 +4836,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr cluster info output" [] {
@@ -4624,10 +4867,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr cluster id output" [] {
@@ -4655,10 +4898,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr cluster nodes output" [] {
@@ -4689,10 +4932,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr cluster api-versions output" [] {
@@ -4720,10 +4963,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Broker ids [default: all]
   ]
 
@@ -4757,7 +5000,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -4778,10 +5021,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr broker list output" [] {
@@ -4810,10 +5053,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr broker describe output" [] {
@@ -4841,10 +5084,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
   ]
 
@@ -4875,10 +5118,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Ids of the brokers or controllers that would be stopped together
   ]
 
@@ -4897,10 +5140,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr broker config get output" [] {
@@ -4931,10 +5174,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
   ]
 
@@ -4966,10 +5209,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
@@ -5000,10 +5243,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then keys
   ]
 
@@ -5035,10 +5278,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
@@ -5070,10 +5313,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
@@ -5103,10 +5346,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4 [default: all]
   ]
 
@@ -5125,10 +5368,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr broker logger list output" [] {
@@ -5156,10 +5399,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...loggers: string        # Only show this logger; may be repeated
   ]
@@ -5190,10 +5433,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...levels: string         # Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
   ]
@@ -5224,10 +5467,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...loggers: string        # Loggers
   ]
@@ -5259,10 +5502,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
   ]
 
@@ -5281,10 +5524,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr controller list output" [] {
@@ -5312,10 +5555,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr controller unregister output" [] {
@@ -5344,10 +5587,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     controller: string        # Controller id
   ]
 
@@ -5366,10 +5609,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quorum status output" [] {
@@ -5397,10 +5640,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quorum replication output" [] {
@@ -5428,10 +5671,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quorum add output" [] {
@@ -5462,10 +5705,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     controller: string        # Controller id; the controller must be running
   ]
 
@@ -5497,10 +5740,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     controller: string        # Id of the voter
   ]
 
@@ -5519,10 +5762,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr config get output" [] {
@@ -5552,10 +5795,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
   ]
 
@@ -5586,10 +5829,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
     ...pairs: string          # Keys with their new values
   ]
@@ -5620,10 +5863,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
     ...keys: string           # Keys to remove
   ]
@@ -5655,10 +5898,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
     ...pairs: string          # Keys with their new values
   ]
@@ -5690,10 +5933,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
     ...pairs: string          # Keys with their new values
   ]
@@ -5713,10 +5956,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Create a plan to move replicas; changes nothing
@@ -5734,10 +5977,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr reassign plan drain by" [] {
@@ -5775,7 +6018,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -5815,7 +6058,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -5856,7 +6099,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -5896,7 +6139,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -5937,7 +6180,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -5977,7 +6220,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -6008,10 +6251,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     file: string              # Plan file; `-` reads standard input
   ]
 
@@ -6047,10 +6290,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     file: string              # Plan of `kr reassign plan` or `kafka-reassign-partitions`; `-` reads standard input
   ]
 
@@ -6079,10 +6322,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr reassign cancel output" [] {
@@ -6112,10 +6355,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     file?: string             # Cancel the reassignments of this plan; `-` reads it from standard input
   ]
 
@@ -6134,10 +6377,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr throttle list output" [] {
@@ -6166,10 +6409,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr throttle clear output" [] {
@@ -6200,10 +6443,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # List log directories and move replicas between them
@@ -6221,10 +6464,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr logdir list by" [] {
@@ -6263,7 +6506,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -6295,10 +6538,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Only show these brokers: 1, 1-3 or 0,2-4
   ]
 
@@ -6328,10 +6571,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...moves: string          # Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
   ]
 
@@ -6350,10 +6593,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr txn list output" [] {
@@ -6386,10 +6629,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr txn describe output" [] {
@@ -6417,10 +6660,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Transactional ids
   ]
 
@@ -6450,10 +6693,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...partitions: string     # Partitions, as TOPIC-PARTITION
   ]
 
@@ -6487,10 +6730,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr txn abort output" [] {
@@ -6521,10 +6764,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     partition: string         # Partition, as TOPIC-PARTITION
   ]
 
@@ -6554,10 +6797,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     id: string                # Transactional id, see `kr txn list`
   ]
 
@@ -6576,10 +6819,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr feature list output" [] {
@@ -6608,10 +6851,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr feature upgrade output" [] {
@@ -6641,10 +6884,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features with their new level; 0 disables a feature
   ]
 
@@ -6676,10 +6919,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features with their new level; 0 disables a feature
   ]
 
@@ -6708,10 +6951,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     release: string           # Release such as 4.1 or 3.9.2, or a metadata.version such as 4.0-IV1
   ]
 
@@ -6740,10 +6983,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features and levels
   ]
 
@@ -6773,10 +7016,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Manage subscriptions to client metrics
@@ -6794,10 +7037,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr client-metrics list output" [] {
@@ -6825,10 +7068,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr client-metrics describe output" [] {
@@ -6856,10 +7099,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the subscriptions [default: all]
   ]
 
@@ -6892,10 +7135,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the subscription
   ]
 
@@ -6925,10 +7168,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the subscriptions
   ]
 
@@ -6947,10 +7190,68 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr migrate dry-run output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Convert the metadata as Kafka would, without writing to the cluster
+  export extern "kr migrate dry-run" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
+    --out: path               # Write the records to a file that kafka-metadata-shell can read
+    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
   def "nu-complete kr migrate prepare output" [] {
@@ -6982,6 +7283,7 @@ module completions {
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Copy a built-in sample cluster to DIR/sample, and use it in place of your own
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7004,11 +7306,11 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    folder: path              # Folder to create or update
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder to create or update [default with --sample: sample-migration]
   ]
 
   def "nu-complete kr migrate check fail_on" [] {
@@ -7049,6 +7351,7 @@ module completions {
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
     --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity
     --phase: string@"nu-complete kr migrate check phase" # Only run checks that matter up to this phase
     --only: string            # Only run these checks
@@ -7074,7 +7377,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7111,6 +7414,7 @@ module completions {
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
     --kafka: path             # Directory of a Kafka 3.9 distribution: go through the whole migration with it
     --keep: path              # Keep all files of the rehearsal in this new directory [default: delete them]
     --voters: string          # Planned controllers as ID@HOST:PORT, separated by commas; the stand-ins get their ids [default: those of the files, or three]
@@ -7137,10 +7441,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -7159,10 +7463,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate gate controllers fail_on" [] {
@@ -7222,7 +7526,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7286,7 +7590,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7350,7 +7654,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7414,7 +7718,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7478,7 +7782,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7542,7 +7846,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7606,7 +7910,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7670,7 +7974,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -7728,10 +8032,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -7776,10 +8080,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -7829,10 +8133,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -7878,10 +8182,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate plan output" [] {
@@ -7937,10 +8241,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -7959,10 +8263,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate rollback plan from" [] {
@@ -8017,7 +8321,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8059,10 +8363,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate brief output" [] {
@@ -8117,67 +8421,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
-  ]
-
-  def "nu-complete kr migrate dry-run output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Convert the metadata as Kafka would, without writing to the cluster
-  export extern "kr migrate dry-run" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --out: path               # Write the records to a file that kafka-metadata-shell can read
-    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
@@ -8236,7 +8483,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8279,7 +8526,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8312,10 +8559,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate recovery output" [] {
@@ -8347,10 +8594,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # List, add and remove ACLs, and test what they allow
@@ -8368,10 +8615,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr acl list pattern" [] {
@@ -8395,7 +8642,7 @@ module completions {
     --token: string           # Delegation token
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --type: string            # Only ACLs for this type of resource
-    --pattern: string@"nu-complete kr acl list pattern" # How to match resource names
+    --pattern: string@"nu-complete kr acl list pattern" # Pattern type of the resource names
     --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
     --host: string            # Only ACLs for this client address
     --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
@@ -8421,7 +8668,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
   ]
@@ -8469,9 +8716,9 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr acl remove pattern" [] {
@@ -8495,7 +8742,7 @@ module completions {
     --token: string           # Delegation token
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --type: string            # Only ACLs for this type of resource
-    --pattern: string@"nu-complete kr acl remove pattern" # How to match resource names
+    --pattern: string@"nu-complete kr acl remove pattern" # Pattern type of the resource names
     --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
     --host: string            # Only ACLs for this client address
     --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
@@ -8524,7 +8771,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
   ]
@@ -8555,10 +8802,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     principal: string         # Principal: NAME or User:NAME
     operation: string         # Operation: read, write, create, delete, alter, describe, ...
     resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
@@ -8589,10 +8836,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     operation: string         # Operation: read, write, create, delete, alter, describe, ...
     resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
   ]
@@ -8628,7 +8875,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8649,10 +8896,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr user list output" [] {
@@ -8680,10 +8927,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Only show these users, without `User:`
   ]
 
@@ -8712,10 +8959,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # User names, without `User:`
   ]
 
@@ -8753,7 +9000,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8792,7 +9039,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -8814,10 +9061,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr token create output" [] {
@@ -8850,10 +9097,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr token list output" [] {
@@ -8882,10 +9129,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr token renew output" [] {
@@ -8917,10 +9164,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Token ids
   ]
 
@@ -8953,10 +9200,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Token ids
   ]
 
@@ -8975,10 +9222,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quota list output" [] {
@@ -9012,10 +9259,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quota describe output" [] {
@@ -9049,10 +9296,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr quota set output" [] {
@@ -9087,10 +9334,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...values: string         # Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, connection_creation_rate. Byte rates accept units such as 10MiB
   ]
 
@@ -9127,10 +9374,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...keys: string           # Quotas to remove
   ]
 
@@ -9162,10 +9409,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr wait output" [] {
@@ -9194,10 +9441,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr export sections" [] {
@@ -9229,7 +9476,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9272,10 +9519,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...files: path            # Cluster files, or folders of them; - is standard input
   ]
 
@@ -9306,10 +9553,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Undo a change from the journal
@@ -9327,10 +9574,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr undo list output" [] {
@@ -9358,10 +9605,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr undo show output" [] {
@@ -9389,10 +9636,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     id: string                # Id of the change or its first characters, or `last`
   ]
 
@@ -9423,10 +9670,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     id: string                # Id of the change or its first characters, or `last`
   ]
 
@@ -9445,10 +9692,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr context list output" [] {
@@ -9476,10 +9723,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Select the current context
@@ -9497,10 +9744,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the context
   ]
 
@@ -9529,10 +9776,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr context show output" [] {
@@ -9560,10 +9807,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name?: string             # Name of the context [default: the current one]
   ]
 
@@ -9587,7 +9834,7 @@ module completions {
   export extern "kr context add" [
     --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
     --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
-    --confirm: string@"nu-complete kr context add confirm" # How to confirm changes: with yes, or by typing the name of the target
+    --confirm: string@"nu-complete kr context add confirm" # Confirm changes with yes, or by typing the name of the target
     --max-blast: string       # Maximum number of targets that one command may change
     --tui-deletes: string@"nu-complete kr context add tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
     --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
@@ -9608,7 +9855,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9635,7 +9882,7 @@ module completions {
   export extern "kr context edit" [
     --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
     --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
-    --confirm: string@"nu-complete kr context edit confirm" # How to confirm changes: with yes, or by typing the name of the target
+    --confirm: string@"nu-complete kr context edit confirm" # Confirm changes with yes, or by typing the name of the target
     --max-blast: string       # Maximum number of targets that one command may change
     --tui-deletes: string@"nu-complete kr context edit tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
     --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
@@ -9656,7 +9903,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9679,10 +9926,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the contexts
   ]
 
@@ -9701,10 +9948,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     from: string              # Current name
     to: string                # New name
   ]
@@ -9742,7 +9989,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9772,7 +10019,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9804,10 +10051,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name?: string             # Name of the context [default: the current one]
   ]
 
@@ -9827,10 +10074,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr completion shell" [] {
@@ -9852,7 +10099,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
@@ -9875,10 +10122,10 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
+    --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...command: string        # Command to show the page of, such as `topic list` [default: kr itself]
   ]
 
