@@ -15,7 +15,7 @@ use kr_wire::produce::{
 };
 use kr_wire::topic_ref::TopicRef;
 
-use super::state::{FakeState, FakeTopic, TxnStep};
+use super::state::{FakeState, FakeTopic, HIGH_WATERMARK, TxnStep};
 use super::{changes, share};
 
 /// Request that a broker received.
@@ -502,9 +502,6 @@ fn describe_cluster(state: &FakeState) -> DescribeClusterResponse {
         .with_controller_id(BrokerId(state.controller))
         .with_brokers(state.brokers.iter().map(broker).collect())
 }
-
-/// High watermark of the metadata log.
-pub const HIGH_WATERMARK: i64 = 98;
 
 fn describe_quorum(state: &FakeState) -> DescribeQuorumResponse {
     use describe_quorum_response::*;

@@ -10,6 +10,9 @@ use kr_wire::ids::{Offset, Uuid};
 
 use super::share::FakeShare;
 
+/// High watermark of the metadata log.
+pub const HIGH_WATERMARK: i64 = 98;
+
 /// State that all fake brokers share.
 pub struct FakeState {
     /// Address by broker id, from 1.
@@ -122,7 +125,7 @@ impl FakeState {
             adding: BTreeMap::new(),
             removing: BTreeMap::new(),
             log_dirs: vec!["/data".to_owned()],
-            applied: super::answers::HIGH_WATERMARK - 1,
+            applied: HIGH_WATERMARK - 1,
             transactions: Vec::new(),
             next_producer_id: 1000,
             next_topic_id: 7,
