@@ -137,3 +137,17 @@ fn brokers_with_the_same_address_are_unknown_unless_they_identify_themselves() {
     cluster.state().broker_configs.insert("1".to_owned(), [("node.id".to_owned(), "1".to_owned())].into());
     assert_eq!(kr_on(&cluster, &["--address-map", &map, "logdir", "list", "--broker", "1"]).code, 0);
 }
+
+#[test]
+fn explain_reads_the_isr_from_a_broker_that_reaches_the_controllers() {
+    let cluster = FakeCluster::start(2);
+    cluster.state().add_topic("t", 1);
+    cluster.script(|seen, state| {
+        let partition = state.partition("t", 0);
+        (partition.leader, partition.replicas) = (2, vec![1, 2]);
+        partition.isr = if seen.node == 1 { vec![1, 2] } else { vec![2] };
+        (seen.node == 1 && seen.header.api_key == DESCRIBE_QUORUM).then_some(Reply::Silence)
+    });
+    let ran = through_first(&cluster, &["partition", "explain", "-o", "name"]);
+    assert_eq!(ran.stdout, "t-0\n", "{}", ran.page());
+}

@@ -95,6 +95,8 @@ published!(PartitionExplanation, "partition explain");
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let mut report = Report::default();
+    // A broker that is cut off from the controllers keeps reporting its last ISRs.
+    client.catch_up(&[]).await;
     let all = client.list_topics().await?;
     let added = client.added_replicas(&all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
