@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use super::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, PartitionTimes, STREAMS_COMMITTED_WITHIN_MS,
-    needs_third_observation,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, PartitionTimes, needs_third_observation,
+    rarely_committed_within_ms,
 };
-use crate::admin::GroupType;
 
 /// Time without observations after which earlier ones say nothing about the present.
 const GAP_MS: i64 = 60_000;
@@ -72,8 +71,10 @@ impl GroupHistory {
 
     /// Returns the time between two compared observations, in which healthy members commit at least once.
     fn step_ms(&self) -> i64 {
-        let is_streams = self.latest().is_some_and(|latest| latest.group.group_type == GroupType::Streams);
-        let usual = if is_streams { STREAMS_COMMITTED_WITHIN_MS } else { COMMITTED_WITHIN_MS };
+        let usual = self
+            .latest()
+            .and_then(|latest| rarely_committed_within_ms(&latest.group))
+            .unwrap_or(COMMITTED_WITHIN_MS);
         // A short wait is the interval of the polls, not that of the commits.
         let is_rare = (2 * COMMITTED_WITHIN_MS..=COMMIT_WAIT_MAX_MS).contains(&self.commit_wait_ms);
         if is_rare { usual.max(self.commit_wait_ms + COMMITTED_WITHIN_MS) } else { usual }

@@ -22,7 +22,7 @@ use std::time::Duration;
 use kr_text::shell::operand;
 use serde::{Deserialize, Serialize};
 
-use crate::admin::{GroupDescription, GroupMember};
+use crate::admin::{GroupDescription, GroupMember, GroupType};
 
 pub use evidence::{GroupEvidence, GroupObservation, needs_third_observation};
 pub use findings::{GroupFinding, GroupVerdict};
@@ -39,12 +39,26 @@ const COMMITTED_WITHIN_MS: i64 = COMMIT_INTERVAL_MS + 1_000;
 /// Time after which a Kafka Streams application has committed: `commit.interval.ms` is 30 seconds by default.
 const STREAMS_COMMITTED_WITHIN_MS: i64 = 35_000;
 
+/// Time after which a sink of Kafka Connect has committed: `offset.flush.interval.ms` is 60 seconds by default.
+const SINK_COMMITTED_WITHIN_MS: i64 = 65_000;
+
 /// Maximum number of members that a description names.
 const NAMED_MAX: usize = 3;
 
 /// Returns true if a group in this state is rebalancing.
 pub fn is_rebalancing(state: &str) -> bool {
     matches!(state, "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling")
+}
+
+/// Returns the time after which a group has committed, if its members belong to a framework that commits rarely.
+fn rarely_committed_within_ms(group: &GroupDescription) -> Option<i64> {
+    let has_client = |part: &str| group.members.iter().any(|member| member.client_id.contains(part));
+    if has_client("connector-consumer-") {
+        Some(SINK_COMMITTED_WITHIN_MS)
+    } else {
+        (group.group_type == GroupType::Streams || has_client("-StreamThread-"))
+            .then_some(STREAMS_COMMITTED_WITHIN_MS)
+    }
 }
 
 impl GroupMember {

@@ -6,8 +6,8 @@ use kr_text::count::counted;
 
 use super::findings::{GroupFinding, names, note, problem};
 use super::{
-    GroupEvidence, GroupObservation, LagSample, NextRecord, Pace, STREAMS_COMMITTED_WITHIN_MS, Since,
-    is_rebalancing,
+    GroupEvidence, GroupObservation, LagSample, NextRecord, Pace, Since, is_rebalancing,
+    rarely_committed_within_ms,
 };
 use crate::admin::{GroupMember, GroupType, TopicPartition};
 
@@ -125,7 +125,7 @@ fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'_>> {
         let is_explained = is_blocked(seen, partition)
             || case.has_only_markers(partition)
             || seen.log(partition).end.is_none()
-            || (seen.group.group_type == GroupType::Streams && waited_ms < STREAMS_COMMITTED_WITHIN_MS);
+            || rarely_committed_within_ms(&seen.group).is_some_and(|within_ms| waited_ms < within_ms);
         if !is_explained && !case.has_moved(partition) && had_unread_records(case, partition) {
             let is_waiting = owners.iter().all(|owner| busy.contains(owner.id.as_str()));
             stalled.push(StalledPartition { partition, owners: owners.clone(), is_waiting });

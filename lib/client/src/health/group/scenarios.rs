@@ -475,10 +475,18 @@ fn member_that_works_on_one_partition_after_another_is_not_stuck() {
 }
 
 #[test]
-fn streams_group_is_stuck_only_after_its_commit_was_due() {
-    for (written_ms, verdict) in [(-10_000, "working"), (-40_000, "stuck")] {
+fn group_that_commits_rarely_is_stuck_only_after_its_commit_was_due() {
+    for (group_type, client_id, written_ms, verdict) in [
+        (GroupType::Streams, "shop", -10_000, "working"),
+        (GroupType::Streams, "shop", -40_000, "stuck"),
+        (GroupType::Classic, "shop-StreamThread-1-consumer", -10_000, "working"),
+        (GroupType::Classic, "connector-consumer-files-0", -50_000, "working"),
+        (GroupType::Classic, "connector-consumer-files-0", -70_000, "stuck"),
+        (GroupType::Classic, "shop", -10_000, "stuck"),
+    ] {
         let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 10, 10));
-        case.second.group.group_type = GroupType::Streams;
+        case.second.group.group_type = group_type;
+        case.second.group.members[0].client_id = client_id.to_owned();
         let unread = Some(Since { at_ms: written_ms, is_exact: true });
         case.second
             .times
