@@ -46,6 +46,7 @@ const OPERATIONS: &[(&str, &[&str])] = &[
             "change user",
             "check the new feature",
             "elect",
+            "list the controllers",
             "move",
             "reassign",
             "remove ACLs",
@@ -107,6 +108,7 @@ mod tests {
             ("describe the configs of topic \"t\"", topic, Some("DescribeConfigs on the topic")),
             ("delete the offset of group \"g\" in t-0", group, Some("Delete on the group")),
             ("delete the offset of group \"g\" in t-0", topic, Some("Read on the topic")),
+            ("list the controllers", ErrorCode::CLUSTER_AUTHORIZATION_FAILED, Some("Alter on the cluster")),
             ("read t-0", ErrorCode::NOT_LEADER_OR_FOLLOWER, None),
         ] {
             assert_eq!(required_right(attempt, code).as_deref(), right, "{attempt}");
