@@ -40,6 +40,11 @@ impl Gaps {
         self.0.entry((data.to_vec(), failure.name.clone())).or_insert((failure, 0)).1 += 1;
     }
 
+    /// Returns whether some of this data could not be read.
+    pub fn lacks(&self, data: Data) -> bool {
+        self.0.keys().any(|(lacking, _)| lacking.contains(&data))
+    }
+
     /// Returns the ids of the checks that lack data, and the failures, each with the checks that it affects.
     pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<&'static str>, Vec<Failure>) {
         let (mut skipped, mut failures) = (BTreeSet::new(), Vec::new());

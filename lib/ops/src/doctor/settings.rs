@@ -100,7 +100,25 @@ pub const CHECKS: &[Check] = &[
             },
         },
     },
+    Check {
+        id: "S07",
+        severity: Severity::Error,
+        title: "no consumer group can work",
+        fix: "__consumer_offsets cannot be created; start more brokers, or lower offsets.topic.replication.factor and restart",
+        rule: DoctorRule { needs: &[Data::Topics, Data::BrokerConfigs], judge: too_few_brokers_for_offsets },
+    },
 ];
+
+fn too_few_brokers_for_offsets(evidence: &Evidence) -> Vec<Symptom> {
+    // The topic may also be hidden from this user.
+    if evidence.gaps.lacks(Data::Topics)
+        || evidence.topics.iter().any(|topic| topic.name == "__consumer_offsets")
+    {
+        return Vec::new();
+    }
+    let is_too_high = |value: &str| value.parse().is_ok_and(|factor: usize| factor > evidence.brokers.len());
+    of_brokers(evidence, "offsets.topic.replication.factor", is_too_high)
+}
 
 fn unclean(evidence: &Evidence) -> Vec<Symptom> {
     let key = "unclean.leader.election.enable";

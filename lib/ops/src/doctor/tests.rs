@@ -82,6 +82,7 @@ fn healthy() -> Evidence {
         settings(&[
             ("auto.create.topics.enable", "false", false),
             ("default.replication.factor", "3", false),
+            ("offsets.topic.replication.factor", "3", false),
             ("unclean.leader.election.enable", "false", false),
         ])
     };
@@ -195,6 +196,10 @@ const CASES: &[Case] = &[
         let settings = e.topic_configs.get_mut("__consumer_offsets").unwrap();
         settings.get_mut("cleanup.policy").unwrap().value = "delete".to_owned();
     }),
+    ("S07", |e| {
+        e.topics.remove(0);
+        set_everywhere(e, "offsets.topic.replication.factor", "4");
+    }),
     ("Q01", |e| e.quorum.as_mut().unwrap().leader = None),
     ("Q02", |e| e.quorum.as_mut().unwrap().voters[1].last_fetch_ms = Some(NOW - 60_000)),
     ("Q03", |e| {
@@ -274,4 +279,12 @@ fn missing_brokers_cause_no_findings_about_racks_or_preferred_leaders() {
         (partition.leader, partition.isr) = (Some(NodeId(8)), nodes(&[8, 9]));
     }
     assert_eq!(found(&evidence), ["P03", "P04", "P13"]);
+}
+
+#[test]
+fn offsets_topic_that_exists_or_can_be_created_is_no_problem() {
+    let (mut new, mut shrunk) = (healthy(), healthy());
+    new.topics.remove(0);
+    set_everywhere(&mut shrunk, "offsets.topic.replication.factor", "4");
+    assert!(!found(&new).contains(&"S07") && !found(&shrunk).contains(&"S07"));
 }
