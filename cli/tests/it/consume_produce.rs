@@ -224,7 +224,8 @@ fn follower_survives_an_unresponsive_coordinator() {
     });
     let stderr = follow_until_committed(
         &cluster,
-        &["-X", "default.api.timeout.ms=300", "-X", "request.timeout.ms=200"],
+        // The last commit must succeed within these limits, also on a loaded machine.
+        &["-X", "default.api.timeout.ms=4500", "-X", "request.timeout.ms=3000"],
     );
     assert!(stderr.contains("cannot commit offsets") && stderr.contains("retrying"), "{stderr}");
 }

@@ -66,6 +66,7 @@ impl Original {
         );
         let voters = vec![Voter { voter_id: NodeId(20) }];
         let change = LeaderChange { leader_id: NodeId(20), granting_voters: voters.clone(), voters };
+        kr_test_support::machine::raise_file_limit();
         let mut original = Self {
             home: tempfile::tempdir().unwrap(),
             control: vec![ControlRecord::LeaderChange(change)],
