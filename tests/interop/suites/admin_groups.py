@@ -65,6 +65,21 @@ class GroupTests:
         self.assertEqual(theirs, {row["partition"]: row["new"] for row in preview}, plan)
         self.refused(6, "--yes", "group", "reset", "resetters", "-t", "reset", "--to", "latest")
 
+    def test_verbs_of_offset(self):
+        self.create("offsets", 2, 3)
+        for partition in (0, 1):
+            self.fill("offsets", range(10), "-p", partition)
+        self.assertEqual([10, 10], [row["offset"] for row in self.items("offset", "list", "offsets", "--at", "latest")])
+        self.kr("group", "create", "readers", "-t", "offsets", "--to", "4")
+        exported = self.cluster.home / "readers.csv"
+        exported.write_bytes(self.kr("offset", "export", "readers").stdout)
+        self.kr("offset", "reset", "readers", "-t", "offsets", "--to", "latest", "--yes")
+        self.committed("readers", {0: 10, 1: 10})
+        self.kr("offset", "import", exported, "readers", "--yes")
+        self.committed("readers", {0: 4, 1: 4})
+        self.kr("offset", "delete", "readers", "-t", "offsets:0", "--yes")
+        self.committed("readers", {1: 4})
+
     def test_offsets_exported_cloned_and_deleted(self):
         self.create("moved", 3, 3)
         self.fill("moved", range(30))
