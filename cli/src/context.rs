@@ -14,6 +14,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use kr_client::journal::Journal;
+use kr_client::login_history::LoginHistory;
 use kr_client::options::{Deadline, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
@@ -84,6 +85,8 @@ pub struct Context {
     registry: Option<Registry>,
     /// Options of the selected cluster, so that its client and its registry ask for secrets only once.
     resolved_options: Option<Options>,
+    /// Outcomes of all logins, because `--watch` resolves the options of other clusters again for each run.
+    logins: LoginHistory,
     /// Clients of other clusters, by the name that the user gave.
     other_clients: Vec<(String, Client)>,
     /// Gaps in the data that the command has read, each with true if the user was told.
@@ -122,6 +125,7 @@ impl Context {
             client: None,
             registry: None,
             resolved_options: None,
+            logins: LoginHistory::default(),
             other_clients: Vec::new(),
             incomplete: Vec::new(),
         }
@@ -291,7 +295,7 @@ impl Context {
         for warning in warnings {
             self.note(&format!("warning: {warning}"));
         }
-        Ok(options)
+        Ok(Options { logins: self.logins.clone(), ..options })
     }
 
     /// Returns the client for producing, consuming or joining a group. These operations need no confirmation, but are

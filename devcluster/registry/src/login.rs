@@ -55,7 +55,9 @@ impl Login {
         let mut error =
             Code::UNAUTHORIZED.because("the schema registry needs the credentials of a user of the cluster");
         for security in self.attempts(headers) {
-            match Client::connect(Options { security, ..options.clone() }).await {
+            // Each request is a new attempt by its sender, whose user may have been created since the last one.
+            let logins = kr_client::login_history::LoginHistory::default();
+            match Client::connect(Options { security, logins, ..options.clone() }).await {
                 Ok(_) => {
                     *accepted() = offered.map(|header| (header.clone(), Instant::now()));
                     return Ok(());

@@ -12,6 +12,7 @@
 //! - **A retry may repeat a change.** If a response is lost, the request is sent again, as Kafka's own admin client
 //!   does. A topic that was already created then "already exists". The exception is the idempotent [`Producer`], which
 //!   writes its records once and in order, even if the leader changes.
+//! - **A rejected password or key is not repeated.** [`login_history`] has the rule.
 //! - **Changes cannot bypass the safety rules.** Every request that changes something is checked by [`safety::Guard`].
 //! - **Data from a cluster is not trusted.** `kr-wire` limits sizes, counts and nesting before it decodes anything.
 //!   Text is not escaped here; the code that displays it must do this.
@@ -30,6 +31,7 @@ pub mod file_lock;
 pub mod group;
 pub mod health;
 pub mod journal;
+pub mod login_history;
 mod metadata_request;
 pub mod options;
 mod pool;

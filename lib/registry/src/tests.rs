@@ -251,3 +251,16 @@ async fn inherited_token_has_the_pool_of_the_brokers_and_the_scope_of_the_regist
     assert!(requests[0].contains("scope=schemas"), "{requests:?}");
     assert_eq!(requests[1], "GET /subjects pool Bearer a.b.c");
 }
+
+#[tokio::test]
+async fn rejected_password_is_not_repeated_but_one_without_rights_is() {
+    for (status, kind, requests) in [(401, ErrorKind::NotAuthenticated, 1), (403, ErrorKind::Forbidden, 3)] {
+        let server = Scripted::always(status, "");
+        let options = options(&server.url, "basic.auth.user.info=me:secret");
+        for _ in 0..3 {
+            let registry = Registry::new(&options).unwrap().unwrap();
+            assert_eq!(registry.schema(SchemaId::Number(1), None).await.unwrap_err().kind(), kind);
+        }
+        assert_eq!(server.requests().len(), requests);
+    }
+}

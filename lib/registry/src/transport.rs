@@ -267,18 +267,43 @@ impl Transport {
             }
             _ => None,
         };
-        let mut response = self.exchange(server, call, credentials).await?;
+        let mut response = self.exchange_unless_rejected(server, call, credentials).await?;
         if let (StatusCode::UNAUTHORIZED, None, Login::OfBrokers(of_brokers)) =
             (response.status(), credentials, &server.login)
         {
             server.has_demanded_login.store(true, Ordering::Relaxed);
-            response = self.exchange(server, call, Some(of_brokers)).await?;
+            response = self.exchange_unless_rejected(server, call, Some(of_brokers)).await?;
         }
         if response.status().is_success() {
             Ok(response.into_body())
         } else {
             Err(rejection(&server.url, &server.login, &response))
         }
+    }
+
+    /// Sends a request, unless the registry has rejected its password before.
+    async fn exchange_unless_rejected(
+        &self,
+        server: &Server,
+        call: &Call,
+        credentials: Option<&Credentials>,
+    ) -> Result<Response<Bytes>, Error> {
+        let Some(Credentials::Basic(login)) = credentials else {
+            return self.exchange(server, call, credentials).await;
+        };
+        let url = server.url.to_string();
+        // The other APIs of Apicurio may have other users.
+        let history = self.options.logins.of((&url, call.is_below_root, login.expose()));
+        let rejected =
+            |reason| Error::new(ErrorKind::NotAuthenticated, reason).with_hint(server.login.advice());
+        history.check(&url).map_err(rejected)?;
+        let response = self.exchange(server, call, credentials).await?;
+        if response.status() == StatusCode::UNAUTHORIZED {
+            history.record_rejection(&url, &rejection(&server.url, &server.login, &response));
+        } else if response.status().is_success() {
+            history.record_success(&url);
+        }
+        Ok(response)
     }
 
     async fn exchange(
@@ -342,7 +367,7 @@ impl Transport {
                 let mut known = self.token.lock().await;
                 let token = match known.take().filter(Token::is_fresh) {
                     Some(token) => token,
-                    None => source.token(&self.options.tunnel).await.map_err(|error| {
+                    None => source.token(&self.options).await.map_err(|error| {
                         let kind = if error.is_temporary() {
                             ErrorKind::Unreachable
                         } else {

@@ -109,6 +109,31 @@ class KerberosSuite(unittest.TestCase):
         self.assertIn(b"the ticket has expired", done.stderr)
         self.assertEqual(5, done.returncode)
 
+    def start(self, principal, *words):
+        """Starts a command in the background, with the keytab of a principal."""
+        command = [KR, *words, *self.options(*self.keytab(principal))]
+        return self.enterContext(Background(command, self.home / f"{principal}.out", env=self.cluster.env | self.env))
+
+    def test_rejected_key_is_not_repeated_until_the_keytab_changes(self):
+        self.kdc.admin("add_policy", "-maxfailure", "2", "strict")
+        keytab = self.kdc.add("rotated", "-policy", "strict", "-maxlife", f"{TICKET_SECONDS}s")
+        watch = self.start("rotated", "topic", "list", "--watch")
+        until("the first run has ended", lambda: watch.running() and watch.out.read_text())
+        self.kdc.admin("ktadd", "-k", self.home / "new.keytab", "rotated")
+        until("three logins were left out", lambda: watch.running() and watch.err.read_text().count("not tried again") >= 3)
+        tickets = lambda: self.kdc.log().count(f"rotated@{REALM} for kafka/localhost")
+        before = tickets()
+        (self.home / "new.keytab").replace(keytab)
+        until("the new key logs in, so the account is not locked", lambda: tickets() > before, state=self.kdc.log)
+
+    def test_principal_is_used_as_soon_as_the_kdc_knows_it(self):
+        self.kdc.add("late")
+        self.kdc.admin("rename_principal", "late", "parked")
+        watch = self.start("late", "watch")
+        until("the login has failed", lambda: "cannot log in" in watch.err.read_text())
+        self.kdc.admin("rename_principal", "parked", "late")
+        until("the login succeeds", lambda: "answers again" in watch.err.read_text(), state=watch.err.read_text)
+
     def test_missing_ticket_is_named(self):
         self.assert_fails(self.options(), "ticket", "there is no ticket", "kinit")
 

@@ -102,6 +102,7 @@ impl Contexts for ConfiguredContexts {
     fn connect(&self, name: &str) -> Result<ClusterAccess, String> {
         let access = self.open(name).map_err(|error| describe(&error))?;
         let mut options = access.client.clone();
+        options.logins.allow_retry();
         options.connect_timeout = options.connect_timeout.min(CONNECT_WAIT);
         options.request_timeout = options.request_timeout.min(CONNECT_WAIT);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

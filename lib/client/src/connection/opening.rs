@@ -6,6 +6,7 @@
 //! Without SASL, nothing is sent here, so that the caller can send ApiVersions together with its first request.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -25,6 +26,7 @@ use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram}
 use super::tls::Tls;
 use crate::calls::{Call, decode, our_versions};
 use crate::error::Error;
+use crate::login_history::SecretHistory;
 use crate::options::{Address, NodeLogin, Options};
 use crate::security_error::SecurityError;
 use crate::versions::NodeVersions;
@@ -86,8 +88,33 @@ pub async fn secure(stream: Box<dyn Duplex>, address: &Address, options: &Option
     }
 }
 
-/// Authenticates if the options require SASL or the login of a node.
+/// Authenticates if the options require SASL or the login of a node. A password that this broker has rejected is sent
+/// only if another broker still accepts it.
 pub async fn authenticate(
+    stream: &mut Stream,
+    address: &Address,
+    options: &Options,
+) -> Result<Option<AuthenticationResult>, Error> {
+    let verifier = password_history(options).and_then(|history| history.next_verifier(&address.to_string()));
+    if let Some(other) = verifier.and_then(|other| other.parse::<Address>().ok()) {
+        let verify = async {
+            let mut stream = secure(connect(&other, options).await?.stream, &other, options).await?;
+            log_in(&mut stream, &other, options).await
+        };
+        // The login records its outcome in the history.
+        _ = Box::pin(verify).await;
+    }
+    log_in(stream, address, options).await
+}
+
+/// Returns the history of the password in this cluster, if the mechanism has a password.
+fn password_history(options: &Options) -> Option<Arc<SecretHistory>> {
+    let mechanism = prepared(&options.security).ok()?.mechanism.as_ref()?;
+    let (Mechanism::Plain(login) | Mechanism::Scram(_, login)) = mechanism else { return None };
+    Some(options.logins.of((&options.bootstrap, mechanism.name(), &login.username, login.password.expose())))
+}
+
+async fn log_in(
     stream: &mut Stream,
     address: &Address,
     options: &Options,
@@ -107,7 +134,7 @@ pub async fn authenticate(
         (Some(login), _) => (wait(), timeout(wait(), talk.log_in_as_node(login)).await),
         (None, Some(mechanism)) => {
             let exchange = begin(mechanism, prepared, address, options).await.map_err(failed)?;
-            (wait(), timeout(wait(), talk.authenticate(mechanism, exchange)).await)
+            (wait(), timeout(wait(), talk.authenticate(mechanism, exchange, options)).await)
         }
         (None, None) => return Ok(None),
     };
@@ -130,6 +157,7 @@ async fn begin(
         }
         Mechanism::Gssapi(kerberos) => {
             let wait = options.deadline.limit(options.request_timeout);
+            let kerberos = kerberos.with_history(&options.logins);
             Authentication::Gssapi(Box::new(kerberos.begin(&address.host, wait).await?))
         }
         Mechanism::MskIam(iam) => iam.begin(&address.host).await?,
@@ -138,7 +166,7 @@ async fn begin(
             let mut known = prepared.token.lock().await;
             let token = match known.take().filter(super::Token::is_fresh) {
                 Some(token) => token,
-                None => source.token(&options.tunnel).await?,
+                None => source.token(options).await?,
             };
             Authentication::OauthBearer(source.begin(known.insert(token)))
         }
@@ -159,9 +187,35 @@ impl Handshake<'_> {
     async fn authenticate(
         mut self,
         mechanism: &Mechanism,
-        mut exchange: Authentication,
+        exchange: Authentication,
+        options: &Options,
     ) -> Result<AuthenticationResult, Error> {
+        // A frozen broker does not answer this, so it delays no other login.
         let versions = self.versions().await?;
+        let Some(history) = password_history(options) else {
+            return self.run_exchange(mechanism, exchange, versions).await;
+        };
+        let _turn = history.take_turn(options.deadline.limit(options.request_timeout) / 2).await;
+        let broker = self.address.to_string();
+        let denied = |reason| self.failed(SecurityError::Denied { mechanism: mechanism.name(), reason });
+        history.check(&broker).map_err(denied)?;
+        let outcome = self.run_exchange(mechanism, exchange, versions).await;
+        match &outcome {
+            Ok(_) => history.record_success(&broker),
+            Err(Error::Security { source: SecurityError::Denied { reason, .. }, .. }) => {
+                history.record_rejection(&broker, reason);
+            }
+            Err(_) => {}
+        }
+        outcome
+    }
+
+    async fn run_exchange(
+        mut self,
+        mechanism: &Mechanism,
+        mut exchange: Authentication,
+        versions: NodeVersions,
+    ) -> Result<AuthenticationResult, Error> {
         self.negotiate_mechanism(mechanism.name()).await?;
         let ours = our_versions(SaslAuthenticateRequest::KEY);
         let version = versions.choose(SaslAuthenticateRequest::KEY, ours).unwrap_or(0);

@@ -134,6 +134,7 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
     };
 
     if let Some(kerberos) = options.kerberos() {
+        let kerberos = kerberos.with_history(&options.logins);
         let failed = |source| Error::Security { address: address.clone(), source };
         let began = Instant::now();
         let ticket = kerberos.describe_ticket(options.request_timeout).await;

@@ -17,7 +17,7 @@ use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
 use super::sasl::strimzi::StrimziClient;
 use super::tls::Tls;
-use crate::options::Tunnel;
+use crate::options::Options;
 use crate::options::secret::{HIDDEN, Secret};
 use crate::security_error::TokenFailure;
 
@@ -151,10 +151,10 @@ pub fn parse(url: &str) -> Result<Uri, &'static str> {
 }
 
 /// Requests a token.
-pub async fn request_token(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
+pub async fn request_token(endpoint: &Endpoint, options: &Options) -> Result<Token, TokenError> {
     let attempts = async {
         for pause_ms in PAUSES_MS {
-            match send_request(endpoint, tunnel).await {
+            match send_request(endpoint, options).await {
                 Err(TokenError { kind: TokenFailure::Unavailable, reason }) => {
                     tracing::debug!(%reason, "retry the token request");
                     tokio::time::sleep(Duration::from_millis(pause_ms)).await;
@@ -162,15 +162,26 @@ pub async fn request_token(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token
                 outcome => return outcome,
             }
         }
-        send_request(endpoint, tunnel).await
+        send_request(endpoint, options).await
     };
     timeout(LIMIT, attempts).await.unwrap_or_else(|_| Err(unavailable(format!("no token within {LIMIT:?}"))))
 }
 
-async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
+async fn send_request(endpoint: &Endpoint, options: &Options) -> Result<Token, TokenError> {
     let request = request(endpoint).await?;
+    let url = endpoint.url.to_string();
+    let history = match &endpoint.client {
+        // Each request has a new signature, but the key stays the same.
+        OauthClient::Asserted { id, assertion: Assertion::Signed(_) } => {
+            options.logins.of((&url, id, &endpoint.scope))
+        }
+        OauthClient::Grant(Assertion::Signed(_)) => options.logins.of((&url, &endpoint.scope)),
+        _ => options.logins.of((&url, &request.login, &request.fields)),
+    };
+    history.check(&url).map_err(|reason| TokenError { kind: TokenFailure::Rejected, reason })?;
     let sent =
-        http::send(request.to_http(&endpoint.url)?, endpoint.tls.as_ref(), tunnel, MAX_ANSWER_BYTES).await;
+        http::send(request.to_http(&endpoint.url)?, endpoint.tls.as_ref(), &options.tunnel, MAX_ANSWER_BYTES)
+            .await;
     let response = sent.map_err(|error| match error {
         HttpError::Tls(error) => TokenError {
             kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
@@ -180,12 +191,16 @@ async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, Tok
     })?;
     let (status, body) = (response.status(), response.into_body());
     if status.is_success() {
+        history.record_success(&url);
         return Ok(token_of_json(&body)?);
     }
     let mut reason = refusal(status, &body);
     // Some servers repeat the request in their error.
     for secret in request.secrets.iter().filter(|secret| !secret.is_empty()) {
         reason = reason.replace(secret, HIDDEN);
+    }
+    if rejects_credentials(status, &body) {
+        history.record_rejection(&url, &reason);
     }
     Err(TokenError {
         kind: if http::is_temporary(status) { TokenFailure::Unavailable } else { TokenFailure::Rejected },
@@ -251,6 +266,14 @@ pub fn token_of_json(body: &[u8]) -> Result<Token, String> {
     let seconds = answer["expires_in"].as_f64().or_else(|| text("expires_in")?.parse().ok());
     let lifetime = seconds.filter(|seconds| (0.0..1e9).contains(seconds));
     Token::new(token, lifetime.map(Duration::from_secs_f64))
+}
+
+/// Returns true if the endpoint has checked the credentials (RFC 6749, 5.2). Other errors may be those of a gateway.
+fn rejects_credentials(status: StatusCode, body: &[u8]) -> bool {
+    let body: Value = serde_json::from_slice(body).unwrap_or_default();
+    status == StatusCode::UNAUTHORIZED
+        || matches!(body["error"].as_str(), Some("invalid_client" | "invalid_grant" | "unauthorized_client"))
+            && !http::is_temporary(status)
 }
 
 fn refusal(status: StatusCode, body: &[u8]) -> String {

@@ -22,6 +22,7 @@ mod value;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::login_history::LoginHistory;
 use crate::safety::Guard;
 use crate::tap::Tap;
 
@@ -48,6 +49,8 @@ pub struct Options {
     pub rack: Option<String>,
     /// Security settings.
     pub security: Security,
+    /// Outcomes of earlier logins, shared by all clones of the options.
+    pub logins: LoginHistory,
     /// Login as a node of a dev cluster, which replaces TLS and SASL.
     pub node_login: Option<NodeLogin>,
     /// Address map and proxy.
@@ -82,6 +85,7 @@ impl Default for Options {
             client_id: "kr".to_owned(),
             rack: None,
             security: Security::default(),
+            logins: LoginHistory::default(),
             node_login: None,
             tunnel: Tunnel::default(),
             registry: RegistryOptions::default(),

@@ -173,7 +173,10 @@ async fn connect(
                 intent = intents.recv() => match intent? {
                     // Keep the displayed content. Single requests are dropped, because the user can repeat them.
                     PollerCommand::Focus(wanted) => focus = Some(wanted),
-                    PollerCommand::Ask(DataRequest::Everything) => break,
+                    PollerCommand::Ask(DataRequest::Everything) => {
+                        options.logins.allow_retry();
+                        break;
+                    }
                     PollerCommand::Ask(_) => {}
                 },
             }
@@ -517,6 +520,7 @@ impl Poller {
                 true
             }
             PollerCommand::Ask(DataRequest::Everything) => {
+                self.client.options().logins.allow_retry();
                 self.polls.ask_everything();
                 true
             }

@@ -17,7 +17,7 @@ use super::strimzi::{self, StrimziClient};
 use crate::BoxFuture;
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
-use crate::options::Tunnel;
+use crate::options::Options;
 use crate::options::secret::{Secret, redact};
 use crate::options::security::{LoginHandler, OauthOptions, TlsOptions};
 use crate::options::strimzi::{EXTENSION_PREFIX, StrimziOptions};
@@ -156,9 +156,9 @@ impl TokenSource {
     }
 
     /// Requests a token from the source.
-    pub fn token<'a>(&'a self, tunnel: &'a Tunnel) -> BoxFuture<'a, Result<Token, SecurityError>> {
+    pub fn token<'a>(&'a self, options: &'a Options) -> BoxFuture<'a, Result<Token, SecurityError>> {
         Box::pin(async move {
-            let got = self.request_token(tunnel).await;
+            let got = self.request_token(options).await;
             got.map_err(|TokenError { kind, reason }| SecurityError::Token {
                 source_of: self.describe(),
                 reason,
@@ -167,9 +167,9 @@ impl TokenSource {
         })
     }
 
-    async fn request_token(&self, tunnel: &Tunnel) -> Result<Token, TokenError> {
+    async fn request_token(&self, options: &Options) -> Result<Token, TokenError> {
         Ok(match &self.from {
-            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint, tunnel).await?,
+            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint, options).await?,
             From::File(file) => Token::new(&read_token_file(file).await?, None)?,
             From::Command(command) => of_command(command).await?,
             From::Fixed(token) => Token::new(token.expose(), None)?,
@@ -331,7 +331,7 @@ mod tests {
 
     /// Returns the login and the body of the request for these properties, which may use `JAAS` for the login module.
     async fn request(properties: &[&str]) -> String {
-        let mut options = crate::Options::default();
+        let mut options = Options::default();
         options.set_property("sasl.oauthbearer.token.endpoint.url", "http://idp/token").unwrap();
         for line in properties {
             let line = line.replace("JAAS", "sasl.jaas.config=OAuthBearerLoginModule required");
@@ -414,7 +414,7 @@ mod tests {
     #[tokio::test]
     async fn message_carries_token_and_extensions() {
         let source = source("abc.def.ghi\n", &[("lkc", "7"), ("pool", "x y")]).unwrap();
-        let token = source.token(&Tunnel::default()).await.unwrap();
+        let token = source.token(&Options::default()).await.unwrap();
         let Ok(ClientMessage::Send(message)) = source.begin(&token).next(b"") else { panic!() };
         assert_eq!(message, b"n,,\x01auth=Bearer abc.def.ghi\x01lkc=7\x01pool=x y\x01\x01");
     }
@@ -457,14 +457,14 @@ mod tests {
             TokenSource::of(&OauthOptions { command, endpoint, ..OauthOptions::default() }).unwrap()
         };
         let value = |token: Token| token.value.expose().to_owned();
-        assert_eq!(value(of(Some("echo abc"), None).token(&Tunnel::default()).await.unwrap()), "abc");
+        assert_eq!(value(of(Some("echo abc"), None).token(&Options::default()).await.unwrap()), "abc");
         let json = r#"echo '{"access_token":"x.y.z","expires_in":600}'"#;
-        assert_eq!(value(of(Some(json), None).token(&Tunnel::default()).await.unwrap()), "x.y.z");
-        let error = of(Some("exit 3"), None).token(&Tunnel::default()).await.unwrap_err().to_string();
+        assert_eq!(value(of(Some(json), None).token(&Options::default()).await.unwrap()), "x.y.z");
+        let error = of(Some("exit 3"), None).token(&Options::default()).await.unwrap_err().to_string();
         assert!(error.contains("exit status: 3"), "{error}");
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), "tok\n").unwrap();
         let endpoint = format!("file://{}", file.path().display());
-        assert_eq!(value(of(None, Some(endpoint)).token(&Tunnel::default()).await.unwrap()), "tok");
+        assert_eq!(value(of(None, Some(endpoint)).token(&Options::default()).await.unwrap()), "tok");
     }
 }

@@ -3,6 +3,7 @@
 mod authority;
 mod old_certificates;
 mod proxy;
+mod rejected;
 mod sasl;
 mod tls;
 mod tunnel;

@@ -1,7 +1,7 @@
 //! Proxy that adds TLS, SASL or both to a fake broker. After the handshake, it forwards bytes unchanged.
 
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use base64::Engine;
@@ -30,6 +30,10 @@ pub struct Requirements {
     pub iterations: u32,
     /// Accepted tokens; if empty, all are accepted.
     pub tokens: Vec<&'static str>,
+    /// True while every login is rejected.
+    pub rejects_all: Arc<AtomicBool>,
+    /// Number of rejected logins.
+    pub rejections: Arc<AtomicUsize>,
 }
 
 pub const USER: &str = "audit";
@@ -180,6 +184,7 @@ impl Sasl {
                         (response.with_session_lifetime_ms(self.requirements.lifetime_ms).into(), is_done)
                     }
                     Err(message) => {
+                        self.requirements.rejections.fetch_add(1, Ordering::Relaxed);
                         let response = response.with_error_code(ErrorCode::SASL_AUTHENTICATION_FAILED.0);
                         (response.with_error_message(Some(StrBytes::from_static_str(message))).into(), false)
                     }
@@ -193,6 +198,7 @@ impl Sasl {
     fn token(&mut self, token: &[u8]) -> Result<(Vec<u8>, bool), &'static str> {
         let text = String::from_utf8(token.to_vec()).map_err(|_| "no text")?;
         match self.mechanism.as_str() {
+            _ if self.requirements.rejects_all.load(Ordering::Relaxed) => Err("unknown user"),
             "PLAIN" => {
                 let wanted = format!("\0{USER}\0{PASSWORD}");
                 if text == wanted { Ok((Vec::new(), true)) } else { Err("Invalid username or password") }

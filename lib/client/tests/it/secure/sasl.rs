@@ -8,11 +8,11 @@ use super::{FakeCluster, connect_and_list, connect_error, options};
 
 const ALL: &[&str] = &["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
-fn requirements(sasl: &[&'static str]) -> Requirements {
+pub fn requirements(sasl: &[&'static str]) -> Requirements {
     Requirements { sasl: sasl.to_vec(), ..Requirements::default() }
 }
 
-fn credentials<'a>(mechanism: &'a str, password: &'a str) -> Vec<(&'a str, &'a str)> {
+pub fn credentials<'a>(mechanism: &'a str, password: &'a str) -> Vec<(&'a str, &'a str)> {
     vec![
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", mechanism),
@@ -101,7 +101,7 @@ async fn client_authenticates_again_when_its_session_expires() {
     assert_eq!(lasting.count(), 1);
 }
 
-fn oauth(url: &str) -> Vec<(&str, &str)> {
+pub fn oauth(url: &str) -> Vec<(&str, &str)> {
     vec![
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", "OAUTHBEARER"),

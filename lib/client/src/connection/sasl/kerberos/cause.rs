@@ -28,6 +28,11 @@ pub(super) fn cause(status: &Status) -> KerberosFailure {
     }
 }
 
+/// Returns true if the key is wrong or expired, or its account is locked. An unknown principal has no account to lock.
+pub(super) fn is_rejected_key(status: &Status) -> bool {
+    matches!(status.minor.wrapping_sub(FIRST_ERROR), 18 | 23 | 24 | 31 | 210)
+}
+
 /// Describes a failure to get the client's ticket from the cache, or from the keytab with this name.
 pub(super) fn of_login(status: &Status, keytab: Option<&str>) -> SecurityError {
     let text = &status.text;

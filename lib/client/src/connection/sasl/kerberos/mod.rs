@@ -18,6 +18,7 @@ use kr_text::duration::show_duration;
 use tokio::sync::{Mutex, oneshot};
 
 use super::exchange::ClientMessage;
+use crate::login_history::LoginHistory;
 use crate::options::kerberos::{KerberosOptions, MECHANISM};
 use crate::security_error::{KerberosFailure, PrepareError, SecurityError};
 use gssapi::{Context, Library, ServerName, Status, Ticket};
@@ -33,6 +34,7 @@ pub struct Kerberos {
     /// Logins run one at a time, so that they share one ticket.
     state: Arc<Mutex<LoginState>>,
     principal: Arc<OnceLock<String>>,
+    logins: LoginHistory,
 }
 
 #[derive(Debug, Default)]
@@ -53,7 +55,17 @@ impl Kerberos {
                 reason: format!("the login module has serviceName={}", options.service_name()),
             });
         }
-        Ok(Self { options: Arc::new(options.clone()), state: Arc::default(), principal: Arc::default() })
+        Ok(Self {
+            options: Arc::new(options.clone()),
+            state: Arc::default(),
+            principal: Arc::default(),
+            logins: LoginHistory::default(),
+        })
+    }
+
+    /// Returns the same identity, which records rejected keys in this history instead of its own.
+    pub(crate) fn with_history(&self, logins: &LoginHistory) -> Self {
+        Self { logins: logins.clone(), ..self.clone() }
     }
 
     /// Returns the principal of the client after its first login.
@@ -64,7 +76,8 @@ impl Kerberos {
     /// Gets the ticket of the client, and describes it.
     pub(crate) async fn describe_ticket(&self, wait: Duration) -> Result<String, SecurityError> {
         self.in_thread(wait, |kerberos, library, state| {
-            let (ticket, keytab) = tickets::find(library, &kerberos.options, &mut state.memory)?;
+            let (ticket, keytab) =
+                tickets::find(library, &kerberos.options, &mut state.memory, &kerberos.logins)?;
             let source =
                 keytab.map_or_else(|| "the ticket cache".to_owned(), |file| file.display().to_string());
             let lifetime = jiff::SignedDuration::try_from(ticket.lifetime).unwrap_or_default();
@@ -111,7 +124,7 @@ impl Kerberos {
     }
 
     fn ticket(&self, library: &'static Library, state: &mut LoginState) -> Result<Ticket, SecurityError> {
-        let (ticket, _) = tickets::find(library, &self.options, &mut state.memory)?;
+        let (ticket, _) = tickets::find(library, &self.options, &mut state.memory, &self.logins)?;
         self.principal.get_or_init(|| ticket.principal.clone());
         if self.options.keytab.is_none() && state.renewal.as_ref().is_none_or(JoinHandle::is_finished) {
             let options = Arc::downgrade(&self.options);

@@ -4,14 +4,15 @@
 //! this process, and never replace those of the user.
 
 use std::ffi::CString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Weak;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
-use super::cause::{cause, of_login};
+use super::cause::{is_rejected_key, of_login};
 use super::gssapi::{CREDENTIALS_EXPIRED, Library, Status, Ticket};
+use crate::login_history::LoginHistory;
 use crate::options::kerberos::KerberosOptions;
 use crate::security_error::{KerberosFailure, SecurityError};
 
@@ -21,24 +22,78 @@ const CHECK_EVERY: Duration = Duration::from_secs(10);
 /// Shortest time between two attempts to renew a ticket.
 const RENEWAL_PAUSE: Duration = Duration::from_secs(1);
 
-/// Cache in the memory of this process, for the tickets from one keytab.
+/// Pause after a keytab has failed to replace a ticket that is still valid.
+const KEYTAB_PAUSE: Duration = Duration::from_secs(30);
+
+/// Name of all KDCs in the history of a key. The library chooses among them.
+const KDC: &str = "the KDC";
+
+/// Caches in the memory of this process, for the tickets from one keytab.
+///
+/// Each ticket gets a new cache. With an old ticket in the cache, the library would keep sending a rejected key, and not
+/// report that.
 #[derive(Debug)]
-pub(super) struct MemoryCache(u64);
+pub(super) struct MemoryCache {
+    /// Name of the cache with the latest ticket.
+    current: Option<CString>,
+    /// Name of the empty cache for the next ticket.
+    next: CString,
+    /// Remaining lifetime at which the ticket is replaced.
+    replace_at: Duration,
+}
 
 impl Default for MemoryCache {
     fn default() -> Self {
         static COUNT: AtomicU64 = AtomicU64::new(0);
-        Self(COUNT.fetch_add(1, Ordering::Relaxed))
+        let next = text(&format!("MEMORY:kr-{}", COUNT.fetch_add(1, Ordering::Relaxed)));
+        Self { current: None, next, replace_at: Duration::ZERO }
+    }
+}
+
+impl MemoryCache {
+    /// Returns the latest ticket if it is valid. The empty keytab keeps the library from contacting the KDC.
+    fn ticket(&self, library: &Library, options: &KerberosOptions) -> Option<Ticket> {
+        let store = [(c"client_keytab", text("MEMORY:kr-empty")), (c"ccache", self.current.clone()?)];
+        library.ticket(options.principal.as_deref(), &store).and_then(unexpired).ok()
+    }
+
+    /// Gets a new ticket, unless the KDC has rejected a keytab with this content.
+    fn log_in(
+        &mut self,
+        library: &Library,
+        options: &KerberosOptions,
+        keytab: &Path,
+        logins: &LoginHistory,
+    ) -> Result<Ticket, SecurityError> {
+        let name = keytab.display().to_string();
+        let unusable = |reason| SecurityError::Kerberos { reason, kind: KerberosFailure::Keytab };
+        let keys = kr_text::file::read_bytes(keytab)
+            .map_err(|error| unusable(format!("cannot read the keytab {name}: {error}")))?;
+        let history = logins.of((&options.principal, keys));
+        history.check(KDC).map_err(unusable)?;
+        let store = [(c"client_keytab", text(&format!("FILE:{name}"))), (c"ccache", self.next.clone())];
+        let ticket =
+            library.ticket(options.principal.as_deref(), &store).and_then(unexpired).map_err(|status| {
+                let error = of_login(&status, Some(&name));
+                if is_rejected_key(&status) {
+                    history.record_rejection(KDC, &error);
+                }
+                error
+            })?;
+        history.record_success(KDC);
+        *self = Self { current: Some(self.next.clone()), replace_at: ticket.lifetime / 2, ..Self::default() };
+        Ok(ticket)
     }
 }
 
 /// Returns a valid ticket, with the keytab if it is from one.
-pub(super) fn find<'a>(
+pub(super) fn find(
     library: &Library,
-    options: &'a KerberosOptions,
+    options: &KerberosOptions,
     memory: &mut MemoryCache,
-) -> Result<(Ticket, Option<&'a Path>), SecurityError> {
-    let Some(keytab) = &options.keytab else {
+    logins: &LoginHistory,
+) -> Result<(Ticket, Option<PathBuf>), SecurityError> {
+    let Some(keytab) = options.keytab.clone() else {
         return Ok((from_cache(library, options).map_err(|status| of_login(&status, None))?, None));
     };
     if options.prefers_cache
@@ -46,28 +101,15 @@ pub(super) fn find<'a>(
     {
         return Ok((ticket, None));
     }
-    let name = keytab.display().to_string();
-    // The library would only report that it has found no ticket.
-    if let Err(error) = std::fs::File::open(keytab) {
-        let reason = format!("cannot read the keytab {name}: {error}");
-        return Err(SecurityError::Kerberos { reason, kind: KerberosFailure::Keytab });
-    }
-    let from_keytab = |memory: &MemoryCache| {
-        let store = [
-            (c"client_keytab", text(&format!("FILE:{name}"))),
-            (c"ccache", text(&format!("MEMORY:kr-{}", memory.0))),
-        ];
-        unexpired(library.ticket(options.principal.as_deref(), &store)?)
-    };
-    let ticket = match from_keytab(memory) {
-        // As long as it has an old ticket, the library does not report why it got no new one.
-        Err(status) if cause(&status) == KerberosFailure::Expired => {
-            *memory = MemoryCache::default();
-            from_keytab(memory)
+    let ticket = match memory.ticket(library, options) {
+        Some(ticket) if ticket.lifetime > memory.replace_at => ticket,
+        Some(old) => {
+            memory.replace_at = old.lifetime.saturating_sub(KEYTAB_PAUSE);
+            memory.log_in(library, options, &keytab, logins).unwrap_or(old)
         }
-        outcome => outcome,
+        None => memory.log_in(library, options, &keytab, logins)?,
     };
-    Ok((ticket.map_err(|status| of_login(&status, Some(&name)))?, Some(keytab)))
+    Ok((ticket, Some(keytab)))
 }
 
 fn from_cache(library: &Library, options: &KerberosOptions) -> Result<Ticket, Status> {
