@@ -294,7 +294,7 @@ fn kerberos_login(page: &mut Page, options: &KerberosOptions) {
     let login = [
         ("useTicketCache", options.uses_cache().then_some("true")),
         ("ticketCache", options.cache.as_deref()),
-        ("useKeyTab", keytab.as_ref().map(|_| "true")),
+        ("useKeyTab", (keytab.is_some() || options.uses_default_keytab).then_some("true")),
         ("keyTab", keytab.as_deref()),
         ("principal", options.principal.as_deref()),
     ];
@@ -352,6 +352,9 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
             .keytab
             .iter()
             .for_each(|file| page.plain("sasl.kerberos.keytab", &file.display().to_string()));
+        if kerberos.uses_default_keytab && kerberos.keytab.is_none() {
+            page.comment("set sasl.kerberos.keytab to the path of the default keytab");
+        }
         kerberos
             .cache
             .iter()

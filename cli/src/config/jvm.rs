@@ -27,7 +27,7 @@ pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: 
     let mut warnings = Vec::new();
     let file = environment.var(OPTIONS).and_then(jaas_file);
     if let Some(file) = file.filter(|_| !has_login_module && !names_identity(options.security.sasl()))
-        && let Err(why) = apply_jaas_file(options, file)
+        && let Err(why) = apply_jaas_file(options, file, environment)
     {
         warnings.push(format!("cannot use the JAAS file {} of ${OPTIONS}: {why}", file.display()));
     }
@@ -61,10 +61,11 @@ fn names_identity(sasl: &SaslOptions) -> bool {
 }
 
 /// Uses the section `KafkaClient` if its login module is the one for the mechanism.
-fn apply_jaas_file(options: &mut Options, file: &Path) -> Result<(), String> {
+fn apply_jaas_file(options: &mut Options, file: &Path, environment: &Environment) -> Result<(), String> {
+    let file = file.to_str().map_or(file, |name| Path::new(kerberos::without_file_scheme(name)));
     let text = kr_text::file::read_or_latin1(file).map_err(|error| error.to_string())?;
     let Some(section) = jaas::section(&text, "KafkaClient") else { return Ok(()) };
-    let module = jaas::parse(&section)?.module;
+    let jaas::JaasEntry { module, options: mut login } = jaas::parse(&section)?;
     let is_suitable = match options.security.sasl().mechanism.as_deref().unwrap_or(kerberos::MECHANISM) {
         kerberos::MECHANISM => module == "Krb5LoginModule",
         aws::MECHANISM => module == "IAMLoginModule",
@@ -74,7 +75,31 @@ fn apply_jaas_file(options: &mut Options, file: &Path) -> Result<(), String> {
     if !is_suitable {
         return Err(format!("{module} does not match sasl.mechanism"));
     }
-    options.set_property("sasl.jaas.config", &section).map_err(|error| error.to_string())
+    for (_, value) in &mut login {
+        *value = with_system_properties(value, environment);
+    }
+    options.set_property("sasl.jaas.config", &jaas::write(&module, &login)).map_err(|error| error.to_string())
+}
+
+/// Replaces `${NAME}` with a system property, as Java does in JAAS files. An unknown name may be part of a password, and stays.
+fn with_system_properties(value: &str, environment: &Environment) -> String {
+    let home = environment.home();
+    let lookup = |name: &str| {
+        property(environment, name).or_else(|| match name {
+            "/" | "file.separator" => Some("/"),
+            "user.home" => home.as_deref()?.to_str(),
+            "user.dir" => environment.current_dir()?.to_str(),
+            "user.name" => environment.var("USER").or(environment.var("LOGNAME")),
+            _ => None,
+        })
+    };
+    let mut parts = value.split("${");
+    let mut expanded = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let known = part.split_once('}').and_then(|(name, rest)| Some([lookup(name)?, rest]));
+        expanded.extend(known.unwrap_or(["${", part]));
+    }
+    expanded
 }
 
 #[cfg(test)]
@@ -113,5 +138,16 @@ mod tests {
         let (sasl, _) = applied(&[("sasl.jaas.config", login)], &variables);
         let values: Vec<_> = sasl.oauth.strimzi.entries().collect();
         assert_eq!(values, [("oauth.audience", "a"), ("oauth.client.id", "c"), ("oauth.scope", "b")]);
+    }
+
+    #[test]
+    fn jaas_file_may_be_a_url_and_contain_system_properties() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let login = r#"a.PlainLoginModule required username="${user.name}${/}${team}" password="${a}\"${";"#;
+        std::fs::write(&file, format!("KafkaClient {{ {login} }};")).unwrap();
+        let jvm = format!("-Dteam=shop -Djava.security.auth.login.config=file:{}", file.path().display());
+        let (sasl, _) = applied(&[("sasl.mechanism", "PLAIN")], &[(OPTIONS, &jvm), ("USER", "ann")]);
+        assert_eq!(sasl.username.unwrap(), "ann/shop");
+        assert_eq!(sasl.password.unwrap().expose(), "${a}\"${");
     }
 }

@@ -45,14 +45,14 @@ kdc = FILE:{home}/kdc.log
 class Kdc:
     """Runs the KDC with its files in a new directory. `env` has the variables of its clients, and `jvm_option` is for Java."""
 
-    def __init__(self, home):
-        self.home = home
+    def __init__(self, home, realm=REALM):
+        self.home, self.realm = home, realm
         home.mkdir()
         self.port = free_ports(1)[0]
         self.config = self.client_config("krb5.conf")
         self.jvm_option = f"-Djava.security.krb5.conf={self.config}"
         self.env = {"KRB5_CONFIG": str(self.config), "KRB5CCNAME": f"FILE:{home}/default.cache"}
-        (home / "kdc.conf").write_text(_SERVER.format(realm=REALM, port=self.port, home=home))
+        (home / "kdc.conf").write_text(_SERVER.format(realm=self.realm, port=self.port, home=home))
         own = {"KRB5_KDC_PROFILE": str(home / "kdc.conf"), "PATH": f"{os.environ['PATH']}:/usr/sbin"}
         self._env = os.environ | self.env | own
 
@@ -70,7 +70,7 @@ class Kdc:
     def client_config(self, name, port=None, settings=""):
         """Writes a krb5.conf with further lines for [libdefaults]. Returns its path."""
         path = self.home / name
-        path.write_text(_CLIENTS.format(realm=REALM, port=port or self.port, settings=settings))
+        path.write_text(_CLIENTS.format(realm=self.realm, port=port or self.port, settings=settings))
         return path
 
     def log(self):
@@ -99,4 +99,4 @@ class Kdc:
 
     def login(self, principal):
         """Returns the JAAS entry for the keytab of a principal."""
-        return f'{LOGIN_MODULE} useKeyTab=true storeKey=true keyTab="{self.keytab(principal)}" principal="{principal}@{REALM}";'
+        return f'{LOGIN_MODULE} useKeyTab=true storeKey=true keyTab="{self.keytab(principal)}" principal="{principal}@{self.realm}";'

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from apache_cluster import KR, free_ports
-from kdc import LOGIN_MODULE, REALM
+from kdc import LOGIN_MODULE, REALM, Kdc
 from login_broker import LoginBroker
 from waiting import Background, run, until
 
@@ -26,7 +26,7 @@ class KerberosSuite(unittest.TestCase):
         for principal in ("kafka/localhost", f"kafka/{HIDDEN}", "kafka/alias.invalid", "admin", "alice"):
             cls.kdc.add(principal)
         cls.kdc.add("brief", "-maxlife", f"{TICKET_SECONDS}s")
-        settings = [f"connections.max.reauth.ms={SESSION_MS}"]
+        settings = [f"connections.max.reauth.ms={SESSION_MS}", "sasl.kerberos.principal.to.local.rules=RULE:[1:$1],DEFAULT"]
         for name, (_, host) in LISTENERS.items():
             settings.append(f"listener.name.{name.lower()}.gssapi.sasl.jaas.config={cls.kdc.login(f'kafka/{host}')}")
         cls.cluster.start(LISTENERS, settings, ["alice", "nobody"])
@@ -86,6 +86,27 @@ class KerberosSuite(unittest.TestCase):
         jaas.write_text(f"KafkaClient {{\n  {self.kdc.login('alice')}\n}};\n")
         self.env |= {"KAFKA_OPTS": f"-Djava.security.auth.login.config={jaas} {self.kdc.jvm_option}", "KRB5_CONFIG": ""}
         self.assertEqual("of-alice\n", self.kr("topic", "list", "-o", "name", *self.options()))
+
+    def test_user_of_a_trusted_realm_finds_the_broker_in_the_default_realm(self):
+        users = self.enterContext(Kdc(self.home / "users", "USERS.TEST"))
+        for kdc in (users, self.kdc):
+            kdc.admin("add_principal", "-pw", "trust", f"krbtgt/{REALM}@{users.realm}")
+        users.add("alice")
+        users.kinit("alice", cache=self.cache)
+        # The first file decides the default realm.
+        self.env["KRB5_CONFIG"] = f"{self.kdc.config}:{users.config}"
+        options = [*self.options(listener="HIDDEN"), "--address-map", f"{HIDDEN}=127.0.0.1"]
+        self.assertEqual("of-alice\n", self.kr("topic", "list", "-o", "name", *options))
+
+    def test_default_keytab_is_that_of_krb5_conf_or_else_of_the_home_directory(self):
+        login = lambda more: self.options(f"sasl.jaas.config={LOGIN_MODULE} useKeyTab=true {more};")
+        configured = lambda user: str(self.kdc.client_config("keytab.conf", settings=f"default_keytab_name = {self.kdc.keytab(user)}"))
+        (self.home / "krb5.keytab").symlink_to(self.kdc.keytab("alice"))
+        self.assertEqual("of-alice\n", self.kr("topic", "list", "-o", "name", *login("principal=alice")))
+        self.env["KRB5_CONFIG"] = configured("admin")
+        self.assertIn("of-nobody", self.kr("topic", "list", *login("principal=admin")))
+        self.env["KRB5_CONFIG"] = configured("missing")
+        self.assert_fails(login("principal=alice useTicketCache=true"), "ticket", "there is no ticket", "kinit")
 
     def test_consumers_outlive_their_tickets_and_sessions(self):
         admin = self.options(*self.keytab("admin"))

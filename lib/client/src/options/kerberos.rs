@@ -37,6 +37,8 @@ pub struct KerberosOptions {
     pub principal: Option<String>,
     /// File with the keys of the client.
     pub keytab: Option<PathBuf>,
+    /// True if the login module asks for a keytab without naming one.
+    pub uses_default_keytab: bool,
     /// Name of the ticket cache, if it is not the default one.
     pub cache: Option<String>,
     /// True to use the keytab only if the cache has no valid ticket.
@@ -64,8 +66,11 @@ impl KerberosOptions {
         self.prefers_cache = is_on("useTicketCache");
         let keytab = text("keyTab").filter(|_| is_on("useKeyTab") || !self.prefers_cache);
         self.keytab = keytab.map(|name| PathBuf::from(without_file_scheme(&name)));
-        if is_on("useKeyTab") && self.keytab.is_none() && !self.prefers_cache {
-            return Err("useKeyTab=true requires the option keyTab");
+        let lacks_keytab = is_on("useKeyTab") && self.keytab.is_none();
+        // Java needs the principal too. The first one in the default keytab may be that of the machine.
+        self.uses_default_keytab = lacks_keytab && self.principal.is_some();
+        if lacks_keytab && !self.uses_default_keytab && !self.prefers_cache {
+            return Err("useKeyTab=true requires the option keyTab or principal");
         }
         Ok(())
     }
@@ -77,12 +82,12 @@ impl KerberosOptions {
 
     /// Returns true if the ticket cache is a source of tickets.
     pub fn uses_cache(&self) -> bool {
-        self.prefers_cache || self.keytab.is_none()
+        self.prefers_cache || self.keytab.is_none() && !self.uses_default_keytab
     }
 }
 
-/// Returns the path in the name of a keytab, which may start with `FILE:` or be a `file:` URL.
-pub(super) fn without_file_scheme(name: &str) -> &str {
+/// Returns the path in the name of a file, which may start with `FILE:` or be a `file:` URL.
+pub fn without_file_scheme(name: &str) -> &str {
     match name.split_at_checked("file:".len()) {
         Some((scheme, path)) if scheme.eq_ignore_ascii_case("file:") => {
             path.strip_prefix("//").unwrap_or(path)
@@ -110,6 +115,7 @@ mod tests {
         assert_eq!(sources("useKeyTab=true keyTab=\"/k\""), Ok((keytab(), false)));
         assert_eq!(sources("useKeyTab=TRUE keyTab=\"file:///k\" useTicketCache=true"), Ok((keytab(), true)));
         assert_eq!(sources("useKeyTab=false keyTab=\"/k\" useTicketCache=true"), Ok((None, true)));
-        assert_eq!(sources("useKeyTab=true"), Err("useKeyTab=true requires the option keyTab"));
+        assert_eq!(sources("useKeyTab=true"), Err("useKeyTab=true requires the option keyTab or principal"));
+        assert_eq!(sources("useKeyTab=true principal=app"), Ok((None, false)));
     }
 }

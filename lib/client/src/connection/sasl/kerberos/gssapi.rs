@@ -133,10 +133,11 @@ functions!(Stores {
     gss_acquire_cred_from(*mut u32, Raw, u32, *const OidSet, c_int, *const Store, *mut Raw, Raw, *mut u32) -> u32;
 });
 
-functions!(Realms {
+functions!(Krb5 {
     krb5_init_context(*mut Raw) -> i32;
     krb5_free_context(Raw) -> ();
     krb5_get_host_realm(Raw, *const c_char, *mut *mut *mut c_char) -> i32;
+    krb5_kt_default_name(Raw, *mut c_char, c_int) -> i32;
     krb5_free_host_realm(Raw, *mut *mut c_char) -> i32;
 });
 
@@ -144,7 +145,7 @@ functions!(Realms {
 pub(super) struct Library {
     standard: Standard,
     stores: Option<Stores>,
-    realms: Option<Realms>,
+    krb5: Option<Krb5>,
 }
 
 /// Failure of a call.
@@ -210,7 +211,7 @@ impl Library {
         Some(Self {
             standard: Standard::find(library)?,
             stores: Stores::find(library),
-            realms: Realms::find(library),
+            krb5: Krb5::find(library),
         })
     }
 
@@ -270,7 +271,7 @@ impl Library {
 
     /// Returns the realm of a host according to `krb5.conf`. It is empty if the KDC has to find it.
     pub(super) fn realm_of(&self, host: &str) -> Option<String> {
-        let (krb5, host) = (self.realms.as_ref()?, CString::new(host).ok()?);
+        let (krb5, host) = (self.krb5.as_ref()?, CString::new(host).ok()?);
         let (mut context, mut list) = (null_mut(), null_mut());
         // SAFETY: context and list are used only after the calls that create them have succeeded, and are freed once.
         // The list consists of C strings and ends with a null pointer.
@@ -286,6 +287,21 @@ impl Library {
             (krb5.krb5_free_context)(context);
             realm
         }
+    }
+
+    /// Returns the name of the default keytab: from `$KRB5_KTNAME`, from `krb5.conf`, or that of the system.
+    pub(super) fn default_keytab(&self) -> Option<String> {
+        let (krb5, mut context, mut name) = (self.krb5.as_ref()?, null_mut(), [0_u8; 4096]);
+        // SAFETY: the context is used only after it was created, and is freed once. The call gets the size of the buffer.
+        let code = unsafe {
+            if (krb5.krb5_init_context)(&mut context) != 0 {
+                return None;
+            }
+            let code = (krb5.krb5_kt_default_name)(context, name.as_mut_ptr().cast(), name.len() as c_int);
+            (krb5.krb5_free_context)(context);
+            code
+        };
+        Some(CStr::from_bytes_until_nul(&name).ok().filter(|_| code == 0)?.to_string_lossy().into_owned())
     }
 
     fn name(&self, text: &str, kind: &'static [u8]) -> Result<Handle, Status> {

@@ -126,7 +126,8 @@ impl Kerberos {
     fn ticket(&self, library: &'static Library, state: &mut LoginState) -> Result<Ticket, SecurityError> {
         let (ticket, _) = tickets::find(library, &self.options, &mut state.memory, &self.logins)?;
         self.principal.get_or_init(|| ticket.principal.clone());
-        if self.options.keytab.is_none() && state.renewal.as_ref().is_none_or(JoinHandle::is_finished) {
+        let has_only_cache = self.options.keytab.is_none() && self.options.uses_cache();
+        if has_only_cache && state.renewal.as_ref().is_none_or(JoinHandle::is_finished) {
             let options = Arc::downgrade(&self.options);
             state.renewal =
                 std::thread::Builder::new().spawn(move || tickets::keep_renewing(library, &options)).ok();
@@ -134,7 +135,8 @@ impl Kerberos {
         Ok(ticket)
     }
 
-    /// Tries the host name as it is, like Java, and then its canonical name, like librdkafka.
+    /// Tries the host name as it is, like Java, and then its canonical name, like librdkafka. If `krb5.conf` has no realm
+    /// for the host, the library asks the realm of the client, while Java asks the default realm. Both are tried.
     fn start(
         &self,
         library: &'static Library,
@@ -164,6 +166,12 @@ impl Kerberos {
                     ..
                 },
             ) if !is_principal => {
+                if let Some(in_default_realm) = exact.strip_suffix('@') {
+                    match attempt(ServerName::Principal(in_default_realm), in_default_realm) {
+                        Err(error) if !error.is_temporary() => {}
+                        outcome => return outcome,
+                    }
+                }
                 let shown = format!("{service} on the canonical name of {host}");
                 attempt(ServerName::HostBased(&format!("{service}@{host}")), &shown).map_err(|_| error)
             }

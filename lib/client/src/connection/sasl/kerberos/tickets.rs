@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use super::cause::{is_rejected_key, of_login};
 use super::gssapi::{CREDENTIALS_EXPIRED, Library, Status, Ticket};
 use crate::login_history::LoginHistory;
-use crate::options::kerberos::KerberosOptions;
+use crate::options::kerberos::{KerberosOptions, without_file_scheme};
 use crate::security_error::{KerberosFailure, SecurityError};
 
 /// Longest sleep of the thread that renews a ticket. Sleeps do not count the time for which the machine is suspended.
@@ -24,6 +24,9 @@ const RENEWAL_PAUSE: Duration = Duration::from_secs(1);
 
 /// Pause after a keytab has failed to replace a ticket that is still valid.
 const KEYTAB_PAUSE: Duration = Duration::from_secs(30);
+
+/// Default keytab of the library if nothing configures one.
+const SYSTEM_KEYTAB: &str = "/etc/krb5.keytab";
 
 /// Name of all KDCs in the history of a key. The library chooses among them.
 const KDC: &str = "the KDC";
@@ -93,7 +96,7 @@ pub(super) fn find(
     memory: &mut MemoryCache,
     logins: &LoginHistory,
 ) -> Result<(Ticket, Option<PathBuf>), SecurityError> {
-    let Some(keytab) = options.keytab.clone() else {
+    let Some(keytab) = keytab(library, options) else {
         return Ok((from_cache(library, options).map_err(|status| of_login(&status, None))?, None));
     };
     if options.prefers_cache
@@ -110,6 +113,20 @@ pub(super) fn find(
         None => memory.log_in(library, options, &keytab, logins)?,
     };
     Ok((ticket, Some(keytab)))
+}
+
+/// Returns the keytab, if one is used. Java's default is the one in `krb5.conf`, or else `~/krb5.keytab`.
+fn keytab(library: &Library, options: &KerberosOptions) -> Option<PathBuf> {
+    if options.keytab.is_some() || !options.uses_default_keytab {
+        return options.keytab.clone();
+    }
+    let name = library.default_keytab();
+    let configured = name.as_deref().map_or(SYSTEM_KEYTAB, without_file_scheme);
+    let of_user = std::env::home_dir().map(|home| home.join("krb5.keytab"));
+    let of_user = of_user.filter(|file| configured == SYSTEM_KEYTAB && file.exists());
+    // Without a readable keytab, a user of the cache needs the advice to run kinit.
+    Some(of_user.unwrap_or_else(|| configured.into()))
+        .filter(|file| !options.prefers_cache || std::fs::File::open(file).is_ok())
 }
 
 fn from_cache(library: &Library, options: &KerberosOptions) -> Result<Ticket, Status> {
