@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use kr_client::Options;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
+use kr_monitor::poller::Adviser;
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::change::{Command, CommandInput, CommandResult};
@@ -37,6 +38,8 @@ pub struct CommandRunner {
     pub client: Options,
     /// Schema registry, with secrets.
     pub registry: ConfiguredRegistry,
+    /// Source of the hints for a failed connection.
+    pub adviser: Adviser,
     /// Supervisor of a development cluster.
     pub supervisor: Option<Remote>,
 }
@@ -69,6 +72,10 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 
     fn registry(&self) -> ConfiguredRegistry {
         self.registry.clone()
+    }
+
+    fn adviser(&self) -> Adviser {
+        self.adviser.clone()
     }
 }
 

@@ -1,6 +1,7 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+mod connection_hints;
 mod events;
 mod messages;
 pub(crate) mod open_change;
@@ -319,28 +320,6 @@ impl Context {
     /// Returns the journal, or `None` without a home directory.
     pub fn journal(&self) -> Option<Journal> {
         self.environment.journal_file().map(Journal::at)
-    }
-
-    /// Adds the source of the address and advice to a connection error.
-    fn unreachable(&self, error: kr_client::Error) -> CliError {
-        if !self.global.bootstrap_controllers.is_empty() {
-            return CliError::from(error).hint("the address was set by --bootstrap-controller");
-        }
-        let source = &self.config.bootstrap.source;
-        let error = CliError::from(error).hint(format!("the address was set by {source}"));
-        if let Some(advice) = self.config.proxy_advice().filter(|_| error.kind == Kind::Unreachable) {
-            return error.hint(advice);
-        }
-        match &self.config.context {
-            Some(context) if context.value.is_dev => error.hint(format!(
-                "if the cluster is stopped, start it with `kr dev up --name {}`",
-                context.value.cluster()
-            )),
-            None if source.is_default() => {
-                error.hint("start a local cluster with `kr dev up`, or use -b HOST:PORT")
-            }
-            _ => error,
-        }
     }
 
     /// Prints a report in the format that the user selected. Failures are also printed to standard error and determine the exit code.

@@ -17,6 +17,7 @@ use kr_monitor::poller::PollerCommand;
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::{self, PollOptions};
 use kr_monitor::requests::Purpose;
+use kr_monitor::snapshot::unrecorded::{ConnectionAdvice, UnrecordedObservation};
 use kr_monitor::snapshot::{Observation, Source, UnknownReason};
 use kr_text::duration::parse_duration;
 use kr_text::local_time::show_exact_time;
@@ -178,6 +179,7 @@ struct EventRow {
 /// Runs `kr watch`.
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut options = PollOptions::new(context.client_options()?);
+    options.adviser = context.adviser();
     options.follow_log = !args.poll;
     options.needs_log = args.since_start;
     let (sender, mut messages) = mpsc::channel(WAITING);
@@ -194,6 +196,7 @@ pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliErr
         waiting: PendingEvents::default(),
         printed: 0,
         last_problem: None,
+        advice: ConnectionAdvice::default(),
         gaps: BTreeSet::new(),
     };
     let ended = watch.listen(&mut messages, context).await;
@@ -226,6 +229,8 @@ struct Watch<'a> {
     printed: u64,
     /// Last failure that was printed.
     last_problem: Option<String>,
+    /// Advice for the next failure.
+    advice: ConnectionAdvice,
     /// Reasons for missing events that were printed.
     gaps: BTreeSet<String>,
 }
@@ -271,10 +276,16 @@ impl Watch<'_> {
                     self.print(context)?;
                 }
             }
+            ClusterUpdate::Unrecorded(_, UnrecordedObservation::Advice(advice)) => self.advice = advice,
             ClusterUpdate::Failed(failure) if failure.is_total => {
                 let text = failure.error.to_string();
                 if self.last_problem.as_ref() != Some(&text) {
-                    context.note(&format!("no answer from the cluster: {}", escape(&text)));
+                    let problem =
+                        if self.advice.is_login { "cannot log in" } else { "no answer from the cluster" };
+                    context.note(&format!("{problem}: {}", escape(&text)));
+                    if self.last_problem.is_none() {
+                        self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
+                    }
                     self.last_problem = Some(text);
                 }
             }

@@ -428,3 +428,12 @@ fn recorded_messages(home: &Path) -> Vec<String> {
     };
     std::fs::read_dir(home.join(".local/state/kr/recordings")).unwrap().map(text).collect()
 }
+
+#[test]
+fn screen_and_watch_give_the_hints_of_commands_for_a_failed_connection() {
+    let address = kr_test_support::machine::CLOSED_ADDRESS.to_string();
+    for command in ["pulse", "watch", "tui"] {
+        let terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &[command, "-b", &address], &[]);
+        terminal.wait_text("hint: the address was set by");
+    }
+}

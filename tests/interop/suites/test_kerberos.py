@@ -9,6 +9,7 @@ import unittest
 from apache_cluster import KR, free_ports
 from kdc import LOGIN_MODULE, REALM, Kdc
 from login_broker import LoginBroker
+from screen import Screen
 from waiting import Background, run, until
 
 # Name of the broker that only an address map can reach.
@@ -154,6 +155,20 @@ class KerberosSuite(unittest.TestCase):
         until("the login has failed", lambda: "cannot log in" in watch.err.read_text())
         self.kdc.admin("rename_principal", "parked", "late")
         until("the login succeeds", lambda: "answers again" in watch.err.read_text(), state=watch.err.read_text)
+
+    def test_screen_advises_kinit_and_uses_the_new_ticket(self):
+        with Screen(self.options(), self.cluster.env | self.env) as screen:
+            screen.wait_for("kinit PRINCIPAL")
+            self.kdc.kinit("alice", cache=self.cache)
+            screen.wait_for("LIVE")
+
+    def test_screen_repeats_a_rejected_key_on_request(self):
+        self.kdc.add("disabled", "-allow_tix", "+requires_preauth")
+        with Screen(self.options(*self.keytab("disabled")), self.cluster.env | self.env) as screen:
+            screen.wait_for("not tried again")
+            self.kdc.admin("modify_principal", "+allow_tix", "disabled")
+            screen.press(b"\x12")
+            screen.wait_for("LIVE")
 
     def test_missing_ticket_is_named(self):
         self.assert_fails(self.options(), "ticket", "there is no ticket", "kinit")

@@ -4,20 +4,17 @@ Each answer equals that of a super user, or names a missing right. Granting the 
 """
 
 import json
-import os
 import pathlib
-import pty
 import re
-import select
 import subprocess
-import termios
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from apache_cluster import ADMIN, KR, ApacheCluster
 from rights_commands import CHANGES, NOT_COVERED, READS
+from screen import Screen
 from versions import NEWEST
-from waiting import POLL, Background, run, until
+from waiting import Background, run, until
 
 _MANUAL = {path.stem: path for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
 _COMMANDS = {page for page in _MANUAL if not any(other.startswith(f"{page}-") for other in _MANUAL)}
@@ -227,23 +224,8 @@ class PartialRights(unittest.TestCase):
         self.assertEqual((b"a\n", []), (read.stdout, _RIGHT.findall(read.stderr.decode())))
 
     def test_screen_says_that_topics_may_be_hidden(self):
-        ours, theirs = pty.openpty()
-        self.addCleanup(os.close, ours)
-        self.addCleanup(os.close, theirs)
-        termios.tcsetwinsize(theirs, (50, 200))
-        command = [KR, "tui", "--no-record", "-c", "operator"]
-        screen = subprocess.Popen(command, stdin=theirs, stdout=theirs, env=self.cluster.env | {"TERM": "xterm"})
-        self.addCleanup(screen.wait)
-        self.addCleanup(screen.kill)
-        shown = bytearray()
-
-        def names_the_right():
-            if select.select([ours], [], [], POLL)[0]:
-                shown.extend(os.read(ours, 65536))
-            # The screen moves the cursor instead of printing spaces.
-            return b"Describeonalltopics" in re.sub(rb"\x1b\[[0-9;?]*[A-Za-z]| ", b"", shown)
-
-        until("the screen names the missing right", names_the_right, 20, state=lambda: bytes(shown[-2000:]))
+        with Screen(["-c", "operator"], self.cluster.env) as screen:
+            screen.wait_for("Describe on all topics")
 
     def test_transaction_of_a_hidden_id_is_not_aborted(self):
         for line, code in (("txn abort orders-1 --start-offset 0", 6), ("txn hung --older-than 1ms --abort", 1)):

@@ -18,7 +18,7 @@ use kr_client::Options;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::lab::Node;
-use kr_monitor::poller::{self, PollOptions, PollerCommand};
+use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
 use kr_records::search::ConfiguredRegistry;
 use tokio::sync::{mpsc, oneshot};
@@ -44,6 +44,9 @@ pub trait CommandRunner: Send + Sync + 'static {
 
     /// Returns the schema registry of the displayed cluster at once.
     fn registry(&self) -> ConfiguredRegistry;
+
+    /// Returns the source of the hints that commands print if they cannot connect.
+    fn adviser(&self) -> Adviser;
 }
 
 /// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
@@ -55,7 +58,8 @@ pub async fn run(
     outbox: Outbox,
 ) {
     let (pass_on, passed) = mpsc::unbounded_channel();
-    let polling = poller::run(PollOptions::new(client.clone()), passed, outbox.cluster.clone());
+    let options = PollOptions { adviser: runner.adviser(), ..PollOptions::new(client.clone()) };
+    let polling = poller::run(options, passed, outbox.cluster.clone());
     tokio::pin!(polling);
     let mut acts = ChangeExecutor {
         runner,

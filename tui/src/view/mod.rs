@@ -5,6 +5,7 @@
 
 mod acl;
 mod actions;
+mod connection;
 mod contexts;
 mod detail;
 mod events;
@@ -56,6 +57,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     if let Some(area) = layout.timeline {
         timeline::draw(frame, model, area);
     }
+    connection::draw(frame, model, &layout);
     footer::cli_equivalent(frame, model, layout.cli_equivalent);
     footer::key_hints(frame, model, layout.footer);
     overlays::draw(frame, model);

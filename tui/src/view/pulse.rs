@@ -77,7 +77,7 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let inner = area.inner(PANE_MARGIN);
     if cluster.topics_as_of.is_none() {
         let is_away = cluster.cluster.is_none() && cluster.failures.values().any(|failure| failure.is_total);
-        let away = "no broker answers; start a cluster with `kr dev up`, or use -b HOST:PORT";
+        let away = "unknown without a connection";
         pane.draw(frame, area);
         let lines = wrap(theme.dim(if is_away { away } else { "loading topics" }), inner.width, 0);
         return paragraph(frame, theme, inner, lines, 0);

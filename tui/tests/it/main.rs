@@ -1,5 +1,6 @@
 //! Tests of the screen with a scripted cluster, a robot that presses keys and random input.
 
+mod connection;
 mod fixture;
 mod frames;
 mod gates;

@@ -142,6 +142,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         environment,
         client: client.clone(),
         registry,
+        adviser: context.adviser(),
         supervisor,
     };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })

@@ -10,6 +10,7 @@
 //!                      └───── schedule: pace, budget, cancellation ◄── tap, ended ◄──┘
 //! ```
 
+mod advice;
 mod command;
 pub mod convert;
 pub mod diagnosis;
@@ -60,6 +61,7 @@ use throughput_scan::{ThroughputRequest, ThroughputScan, TopicLogs};
 use topic_configs::TopicConfigs;
 use traffic::{RequestMeter, RequestTotals};
 
+pub use advice::Adviser;
 pub use command::{DataRequest, PollerCommand};
 
 /// Maximum number of responses that wait to be processed.
@@ -89,12 +91,20 @@ pub struct PollOptions {
     pub follow_log: bool,
     /// True if it is a failure that the cluster does not allow to read the metadata log.
     pub needs_log: bool,
+    /// Source of the hints for a failed connection.
+    pub adviser: Adviser,
 }
 
 impl PollOptions {
     /// Returns the default options for a cluster.
     pub fn new(client: Options) -> Self {
-        Self { client, budget: Budget::default(), follow_log: true, needs_log: false }
+        Self {
+            client,
+            budget: Budget::default(),
+            follow_log: true,
+            needs_log: false,
+            adviser: Adviser::default(),
+        }
     }
 }
 
@@ -110,7 +120,10 @@ pub async fn run(
     client_options.timeout = client_options.timeout.min(POLL_TIMEOUT);
     client_options.request_timeout = client_options.request_timeout.min(REQUEST_WAIT);
     client_options.connect_timeout = client_options.connect_timeout.min(REQUEST_WAIT);
-    let Some((client, focus)) = connect(&client_options, &mut intents, &sender).await else { return };
+    let Some((client, focus)) = connect(&client_options, &options.adviser, &mut intents, &sender).await
+    else {
+        return;
+    };
     let (answers_in, mut answers) = mpsc::channel(ANSWERS);
     let (log_in, mut log) = mpsc::channel(ANSWERS);
     let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
@@ -148,6 +161,7 @@ pub async fn run(
 /// requested meanwhile, or `None` if the receiver of the messages was dropped.
 async fn connect(
     options: &Options,
+    adviser: &Adviser,
     intents: &mut mpsc::UnboundedReceiver<PollerCommand>,
     sender: &mpsc::Sender<ClusterUpdate>,
 ) -> Option<(Client, Option<DisplayedContent>)> {
@@ -164,6 +178,7 @@ async fn connect(
             error: convert::chain(&error),
             is_total: true,
         };
+        sender.send(adviser.update(&error)).await.ok()?;
         sender.send(ClusterUpdate::Failed(failed)).await.ok()?;
         let pause = sleep(CONNECT_PAUSES[attempt.min(CONNECT_PAUSES.len() - 1)]);
         tokio::pin!(pause);
@@ -206,6 +221,7 @@ enum PollResult {
 
 struct Poller {
     client: Client,
+    adviser: Adviser,
     polls: PollSchedule,
     beat: IdleLogRate,
     infer: EventDetector,
@@ -257,6 +273,7 @@ impl Poller {
     ) -> Self {
         Self {
             client,
+            adviser: options.adviser.clone(),
             polls: PollSchedule::new(options.budget, Mono(0)),
             beat: IdleLogRate::default(),
             infer: EventDetector::default(),

@@ -229,6 +229,8 @@ impl Poller {
         let is_total = matches!(error, Error::NoBroker { .. });
         if is_total {
             self.infer.lost(&text);
+            // The next message detects a dropped receiver.
+            _ = self.sender.send(self.adviser.update(error)).await;
         }
         // Repeated failures are reported each time, because the screen shows their age.
         let failure = Failure { at: system_time(), purpose, node, error: text, is_total };

@@ -1,5 +1,5 @@
 //! Data that is polled only for the pages that show it, and that recordings do not contain: write rates, the readers
-//! and all configs of a topic, transactional ids, and ACLs. A state from a recording has none of it.
+//! and all configs of a topic, transactional ids, ACLs, and advice. A state from a recording has none of it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,6 +23,17 @@ pub enum UnrecordedObservation {
     Transactions(Known<TransactionList>),
     /// All ACLs.
     Acls(Known<AclList>),
+    /// Advice for the failure that follows.
+    Advice(ConnectionAdvice),
+}
+
+/// Advice for a failure to connect to any broker.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConnectionAdvice {
+    /// Hints as a command prints them, not escaped.
+    pub hints: Vec<String>,
+    /// True if the login has failed.
+    pub is_login: bool,
 }
 
 /// Groups that read each topic or have committed offsets in it.
@@ -88,6 +99,8 @@ pub struct Unrecorded {
     pub transactions: Polled<Known<TransactionList>>,
     /// ACLs.
     pub acls: Polled<Known<AclList>>,
+    /// Advice for the latest failure to connect, which may be over.
+    pub advice: Arc<ConnectionAdvice>,
 }
 
 impl Unrecorded {
@@ -106,6 +119,7 @@ impl Unrecorded {
             UnrecordedObservation::Readers(readers) => self.readers = Some((at, Arc::new(readers))),
             UnrecordedObservation::Configs(configs) => self.configs = Some((at, Arc::new(configs))),
             UnrecordedObservation::Transactions(list) => self.transactions = Some((at, Arc::new(list))),
+            UnrecordedObservation::Advice(advice) => self.advice = Arc::new(advice),
             UnrecordedObservation::Acls(list) => self.acls = Some((at, Arc::new(list))),
         }
     }

@@ -1,0 +1,49 @@
+//! Hints for a failed connection to the selected cluster, which commands, `kr watch` and `kr tui` share.
+
+use kr_client::{Error, ErrorClass};
+use kr_monitor::poller::Adviser;
+use kr_ops::error::Kind;
+
+use super::Context;
+use crate::args::GlobalArgs;
+use crate::config::Config;
+use crate::error::CliError;
+
+impl Context {
+    /// Adds the source of the address and advice to a connection error.
+    pub(super) fn unreachable(&self, error: Error) -> CliError {
+        address_hints(&self.global, &self.config, &error).into_iter().fold(error.into(), CliError::hint)
+    }
+
+    /// Returns the source of the same hints for a poller.
+    pub(crate) fn adviser(&self) -> Adviser {
+        let (global, config, target) = (self.global.clone(), self.config.clone(), self.hint_target());
+        Adviser::new(move |error| {
+            let hints =
+                error.hint().map(str::to_owned).into_iter().chain(address_hints(&global, &config, error));
+            hints.map(|hint| target.in_text(&hint)).collect()
+        })
+    }
+}
+
+fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<String> {
+    if !global.bootstrap_controllers.is_empty() {
+        return vec!["the address was set by --bootstrap-controller".to_owned()];
+    }
+    let source = &config.bootstrap.source;
+    let mut hints = vec![format!("the address was set by {source}")];
+    let of_proxy = config.proxy_advice().filter(|_| Kind::from(error.class()) == Kind::Unreachable);
+    hints.extend(of_proxy.or_else(|| match &config.context {
+        // A cluster that rejects a login is running.
+        _ if error.class() == ErrorClass::Denied => None,
+        Some(context) if context.value.is_dev => Some(format!(
+            "if the cluster is stopped, start it with `kr dev up --name {}`",
+            context.value.cluster()
+        )),
+        None if source.is_default() => {
+            Some("start a local cluster with `kr dev up`, or use -b HOST:PORT".to_owned())
+        }
+        _ => None,
+    }));
+    hints
+}

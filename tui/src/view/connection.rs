@@ -1,0 +1,34 @@
+//! Pane with the cause of a failed connection or login, and the hints that a command would print.
+//!
+//! It covers the bottom of the page. It is left out if a known cluster stops answering, because its last state matters then.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::widgets::Clear;
+
+use super::text::wrap;
+use super::widgets::{Pane, paragraph};
+use crate::layout::{Areas, PANE_MARGIN, below};
+use crate::model::{Model, Screen};
+use crate::theme::Tone;
+
+/// Draws the pane if there is a failure to explain.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let advice = &cluster.unrecorded.advice;
+    let latest =
+        cluster.failures.values().filter(|failure| failure.is_total).max_by_key(|failure| failure.at);
+    // The Lab works without a connection.
+    let is_wanted = (advice.is_login || cluster.cluster.is_none()) && model.screen() != Screen::Lab;
+    let Some(failure) = latest.filter(|_| is_wanted) else { return };
+    let page = below(Rect { height: layout.cli_equivalent.y, ..frame.area() }, layout.main.y);
+    let width = page.inner(PANE_MARGIN).width;
+    let mut lines = wrap(theme.span(failure.error.to_string(), Tone::Bad), width, 0);
+    lines.extend(advice.hints.iter().flat_map(|hint| wrap(theme.plain(format!("hint: {hint}")), width, 2)));
+    let height = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2 * PANE_MARGIN.vertical);
+    let area = below(page, page.height.saturating_sub(height));
+    frame.render_widget(Clear, area);
+    let pane = Pane::new(theme, if advice.is_login { "Cannot log in" } else { "Cannot connect" });
+    let inner = pane.hint(if model.frozen.is_none() { "ctrl-r tries again" } else { "" }).draw(frame, area);
+    paragraph(frame, theme, inner, lines, 0);
+}
