@@ -271,6 +271,11 @@ impl Error {
         }
     }
 
+    /// Returns true if authentication failed, as opposed to authorization.
+    pub fn is_failed_login(&self) -> bool {
+        matches!(self, Self::Security { .. } | Self::NoBroker { .. }) && self.class() == ErrorClass::Denied
+    }
+
     /// Returns the class of the error.
     pub fn class(&self) -> ErrorClass {
         match self {

@@ -248,7 +248,7 @@ impl Consumer {
                     Err(lost) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
                     Err(_) => {}
                 },
-                () = sleep => self.refresh().await,
+                () = sleep => self.refresh().await?,
             }
             self.may_fetch = true;
         }
@@ -372,10 +372,11 @@ impl Consumer {
         Some(wake_at.map_or(stale_at, |at| at.min(stale_at)))
     }
 
-    /// Updates the leaders of the partitions. Gives up partitions that no longer exist.
-    async fn refresh(&mut self) {
+    /// Updates the leaders of the partitions. Gives up partitions that no longer exist. Fails if the login fails while a
+    /// partition waits for its leader.
+    async fn refresh(&mut self) -> Result<(), Error> {
         if self.stale_at.is_none_or(|at| at > Instant::now()) {
-            return;
+            return Ok(());
         }
         self.stale_at = None;
         let names: BTreeSet<Arc<str>> =
@@ -385,9 +386,10 @@ impl Consumer {
         let failed: BTreeMap<String, ErrorCode> =
             match self.client.refresh_elsewhere(Topics::Named(&names), wait).await {
                 Ok(failed) => failed.into_iter().collect(),
+                Err(error) if error.is_failed_login() && self.waits_for_leader() => return Err(error),
                 Err(error) => {
                     tracing::debug!(%error, "the metadata did not change");
-                    return;
+                    return Ok(());
                 }
             };
         for (topic, known) in &mut self.watched {
@@ -416,6 +418,15 @@ impl Consumer {
                 RetryDecision::Again(_) => self.postpone(&topic_partition, error),
             }
         }
+        Ok(())
+    }
+
+    /// Returns true if a partition has no leader, or if its last fetch has failed.
+    fn waits_for_leader(&self) -> bool {
+        let view = self.client.view();
+        self.readings.iter().filter(|(_, reading)| !reading.is_done()).any(|(partition, reading)| {
+            reading.delay.attempt > 0 || view.leader(&partition.topic, partition.partition).is_none()
+        })
     }
 
     /// Schedules another attempt. A partition with an end position is lost after the timeout of a call. A partition

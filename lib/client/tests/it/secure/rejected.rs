@@ -3,8 +3,11 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use kr_client::admin::TopicPartition;
 use kr_client::connection::Connection;
-use kr_client::{ErrorClass, Options};
+use kr_client::{Client, Consumer, ConsumerOptions, ErrorClass, Options, StartAt};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::PartitionId;
 use tokio::task::JoinSet;
 
 use super::authority::file;
@@ -21,6 +24,12 @@ async fn listener(mechanism: &'static str) -> (FakeCluster, Proxy, Requirements)
 
 async fn logs_in(proxy: &Proxy, options: &Options) -> bool {
     Connection::open(&proxy.address.to_string().parse().unwrap(), options).await.is_ok()
+}
+
+async fn skip_time(span: Duration) {
+    tokio::time::pause();
+    tokio::time::advance(span).await;
+    tokio::time::resume();
 }
 
 #[tokio::test]
@@ -60,9 +69,7 @@ async fn broker_that_learns_of_a_user_late_is_tried_again_while_another_accepts(
     rules.rejects_all.store(true, Relaxed);
     assert!(!logs_in(&late, &options).await);
     rules.rejects_all.store(false, Relaxed);
-    tokio::time::pause();
-    tokio::time::advance(Duration::from_secs(10)).await;
-    tokio::time::resume();
+    skip_time(Duration::from_secs(10)).await;
     assert!(logs_in(&late, &options).await);
     assert_eq!(current.count(), 2);
 }
@@ -108,4 +115,23 @@ async fn rejected_assertion_is_replaced_when_its_file_changes() {
         std::fs::write(&assertion, content).unwrap();
         assert_eq!(logs_in(&proxy, &options).await, is_accepted);
     }
+}
+
+#[tokio::test]
+async fn consumer_of_an_offline_partition_ends_when_its_password_is_rejected() {
+    let (cluster, rules) =
+        (FakeCluster::start(1), Requirements { lifetime_ms: 3_600_000, ..requirements(&["PLAIN"]) });
+    cluster.state().add_topic("t", 1);
+    let proxy = Proxy::start(&cluster, rules.clone()).await;
+    let options = options(&proxy, &credentials("PLAIN", PASSWORD));
+    let starts = [(TopicPartition::new("t", PartitionId(0)), StartAt::Earliest)];
+    let earlier = Client::connect(options.clone()).await.unwrap();
+    let spans = earlier.spans(&starts, false, IsolationLevel::ReadCommitted).await.unwrap();
+    // This client knows no leader, and its session expires.
+    let mut consumer = Consumer::new(&Client::connect(options).await.unwrap(), ConsumerOptions::default());
+    rules.rejects_all.store(true, Relaxed);
+    skip_time(Duration::from_secs(3600)).await;
+    consumer.assign(spans);
+    let ended = tokio::time::timeout(Duration::from_secs(60), consumer.next()).await.unwrap();
+    assert!(ended.is_err_and(|error| error.is_failed_login()));
 }
