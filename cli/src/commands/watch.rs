@@ -227,8 +227,8 @@ struct Watch<'a> {
     began: i64,
     waiting: PendingEvents,
     printed: u64,
-    /// Last failure that was printed.
-    last_problem: Option<String>,
+    /// Advice of the last failure that was printed.
+    last_problem: Option<ConnectionAdvice>,
     /// Advice for the next failure.
     advice: ConnectionAdvice,
     /// Reasons for missing events that were printed.
@@ -278,19 +278,17 @@ impl Watch<'_> {
             }
             ClusterUpdate::Unrecorded(_, UnrecordedObservation::Advice(advice)) => self.advice = advice,
             ClusterUpdate::Failed(failure) if failure.is_total => {
-                let text = failure.error.to_string();
-                if self.last_problem.as_ref() != Some(&text) {
+                // The text of an error changes with the order in which the brokers were asked.
+                if self.last_problem.as_ref() != Some(&self.advice) {
                     let problem =
                         if self.advice.is_login { "cannot log in" } else { "no answer from the cluster" };
-                    context.note(&format!("{problem}: {}", escape(&text)));
-                    if self.last_problem.is_none() {
-                        self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
-                    }
-                    self.last_problem = Some(text);
+                    context.note(&format!("{problem}: {}", escape(&failure.error)));
+                    self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
+                    self.last_problem = Some(self.advice.clone());
                 }
             }
-            ClusterUpdate::Observed(Observation::Hidden(_)) => {}
-            ClusterUpdate::Observed(_) if self.last_problem.take().is_some() => {
+            // Other observations may consist of failures.
+            ClusterUpdate::Observed(Observation::Cluster(_)) if self.last_problem.take().is_some() => {
                 context.note("the cluster answers again")
             }
             _ => {}

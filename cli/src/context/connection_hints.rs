@@ -1,6 +1,6 @@
 //! Hints for a failed connection to the selected cluster, which commands, `kr watch` and `kr tui` share.
 
-use kr_client::{Error, ErrorClass};
+use kr_client::Error;
 use kr_monitor::poller::Adviser;
 use kr_ops::error::Kind;
 
@@ -35,7 +35,7 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
     let of_proxy = config.proxy_advice().filter(|_| Kind::from(error.class()) == Kind::Unreachable);
     hints.extend(of_proxy.or_else(|| match &config.context {
         // A cluster that rejects a login is running.
-        _ if error.class() == ErrorClass::Denied => None,
+        _ if error.is_failed_login() => None,
         Some(context) if context.value.is_dev => Some(format!(
             "if the cluster is stopped, start it with `kr dev up --name {}`",
             context.value.cluster()

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use kr_client::{Error, ErrorClass};
+use kr_client::Error;
 
 use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
@@ -23,7 +23,7 @@ impl Adviser {
 
     /// Returns the update that precedes a failure to reach any broker.
     pub(super) fn update(&self, error: &Error) -> ClusterUpdate {
-        let advice = ConnectionAdvice { hints: self.0(error), is_login: error.class() == ErrorClass::Denied };
+        let advice = ConnectionAdvice { hints: self.0(error), is_login: error.is_failed_login() };
         ClusterUpdate::Unrecorded(system_time(), UnrecordedObservation::Advice(advice))
     }
 }

@@ -32,6 +32,8 @@ pub fn gap(error: &Error) -> UnknownReason {
     match error {
         Error::Unsupported { .. } => UnknownReason::Unsupported(text),
         _ if error.code() == Some(ErrorCode::UNSUPPORTED_VERSION) => UnknownReason::Unsupported(text),
+        // Unlike a missing right, this is no answer of the cluster, and ends with the next login.
+        _ if error.is_failed_login() => UnknownReason::Unreachable(text),
         _ => match error.class() {
             ErrorClass::Denied | ErrorClass::Refused => UnknownReason::Denied(text),
             ErrorClass::Unreachable | ErrorClass::TimedOut => UnknownReason::Unreachable(text),
@@ -275,5 +277,15 @@ mod tests {
         assert_eq!(of(&of_4_1, Some(8)).as_deref(), Some("4.1"), "the metadata version was not upgraded");
         assert_eq!(of(&[(1, 18), (18, 5)], None).as_deref(), Some("4.4"));
         assert_eq!(of(&[], None), None);
+    }
+
+    #[test]
+    fn failed_login_is_not_a_missing_right() {
+        let source =
+            kr_client::connection::SecurityError::Denied { mechanism: "PLAIN", reason: String::new() };
+        let login = Error::Security { address: "b:9092".parse().unwrap(), source };
+        assert!(matches!(gap(&login), UnknownReason::Unreachable(_)));
+        let right = Error::broker("describe the quorum", ErrorCode::CLUSTER_AUTHORIZATION_FAILED, None);
+        assert!(matches!(gap(&right), UnknownReason::Denied(_)));
     }
 }
