@@ -43,6 +43,8 @@ format() {                                                            # NODE HOS
   archive "$1"
   "$KAFKA/bin/kafka-storage.sh" format --cluster-id="$3" --release-version "$4" -c "$1/server.properties"
 }
+fetch()   { :; }
+probe()   { :; }
 archive() { rm -rf "$1/data"; }
 zk()      { "$KAFKA/bin/zookeeper-shell.sh" "$ZOOKEEPER" "$@"; }
 # A rehearsal shows what Kafka does, regardless of the findings.

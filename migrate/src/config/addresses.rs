@@ -47,7 +47,7 @@ fn host(listener: &Listener<'_>) -> String {
 }
 
 /// Returns the form of a host in which two names of it are equal.
-pub(super) fn normalized(host: &str) -> String {
+pub(crate) fn normalized(host: &str) -> String {
     if host == "127.0.0.1" { "localhost".to_owned() } else { host.to_lowercase() }
 }
 

@@ -34,6 +34,7 @@ pub mod principal;
 mod quorum;
 pub mod rights;
 
+pub(crate) use addresses::normalized as normalized_host;
 pub use addresses::{Collision, collision};
 use channel::Channel;
 pub use draft::Change;

@@ -78,6 +78,12 @@ pub struct Variables {
     pub migration_files: String,
     /// Folder with the files of the brokers in KRaft mode.
     pub kraft_files: String,
+    /// Folder in which the script keeps the files that it replaces.
+    pub replaced_files: String,
+    /// Names of the nodes that share a host with another node of the same role, separated by spaces.
+    pub colocated_nodes: String,
+    /// Name of the brokers' systemd service.
+    pub broker_service: String,
     /// Options as typed, completed from the generated files.
     pub access: Access,
 }
@@ -87,7 +93,12 @@ impl Cluster<'_> {
         let broker = self.of(Stage::Migrate).next();
         let configured = broker.and_then(|file| file.properties.get("zookeeper.connect"));
         let zookeeper = self.access.zookeeper.servers.as_deref().or(configured);
+        let nodes = self.of(Stage::Controllers).chain(self.of(Stage::Migrate));
+        let colocated: Vec<String> = nodes.filter(|file| self.is_colocated(file)).map(super::name).collect();
         Variables {
+            replaced_files: format!("{}/replaced", self.directory.trim_end_matches('/')),
+            colocated_nodes: colocated.join(" "),
+            broker_service: "kafka".to_owned(),
             zookeeper: zookeeper.unwrap_or_default().to_owned(),
             controllers: self.addresses(Stage::Controllers),
             controller_nodes: self.of(Stage::Controllers).map(super::name).collect::<Vec<_>>().join(" "),

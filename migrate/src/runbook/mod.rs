@@ -11,7 +11,7 @@ use kr_text::shell::quoted;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::config::{File, Files, Stage};
+use crate::config::{File, Files, Stage, normalized_host};
 use crate::model::Model;
 use crate::phase::Goal;
 use crate::timeline::{self, Phase};
@@ -23,6 +23,7 @@ mod plan;
 mod playbook;
 mod post;
 mod rollback;
+mod service;
 mod shell;
 pub mod text;
 
@@ -33,6 +34,7 @@ pub use plan::plan;
 pub use playbook::playbook;
 pub use post::{CleanupStep, left};
 pub use rollback::{Impossible, needed_epoch, reached, rollback};
+pub use service::controller_services;
 
 /// Minutes that a node needs to stop and to start again, without its logs.
 const RESTART_MINUTES: usize = 3;
@@ -186,8 +188,27 @@ impl<'a> Cluster<'a> {
 
     /// Returns the folder of a phase and the names and hosts of its nodes, as arguments for the script's functions.
     fn nodes(&self, stage: Stage) -> String {
-        let nodes: Vec<String> = self.of(stage).map(|file| self.node(file)).collect();
-        format!("{} {}", quoted(&self.folder(stage)), nodes.join(" "))
+        format!("{} {}", quoted(&self.folder(stage)), self.names_and_hosts(stage))
+    }
+
+    fn names_and_hosts(&self, stage: Stage) -> String {
+        self.of(stage).map(|file| self.node(file)).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns true if another node with the same role runs on the host of a node.
+    fn is_colocated(&self, file: &File) -> bool {
+        let host = |file| normalized_host(&self.address(file).0);
+        self.of(file.stage).any(|other| other.id != file.id && host(other) == host(file))
+    }
+
+    /// Returns the command that tests the access to the nodes of a phase before a step changes the first one.
+    fn require_access(&self, goal: Goal, stage: Stage) -> Instruction {
+        let action = match goal {
+            Goal::Controllers => "start",
+            Goal::Handover => "stop",
+            _ => "restart",
+        };
+        run(format!("require_access {} {action} {}", goal.name(), self.names_and_hosts(stage)))
     }
 
     /// Returns the command that starts the nodes of a phase that are down.
@@ -215,6 +236,10 @@ fn phase(phase: Phase, minutes: u32) -> String {
 const WAIT_IN_SYNC: &str = "wait_in_sync";
 /// Command that fails unless ZooKeeper, the metadata log and the brokers match.
 const VERIFY: &str = "verify";
+/// Command that warns if the ZooKeeper shell does not work.
+const TRY_ZOOKEEPER_SHELL: &str = "try_zk";
+/// Command that fails if the ZooKeeper shell does not work.
+const REQUIRE_ZOOKEEPER_SHELL: &str = "require_zk";
 
 /// Name of a node in the functions.
 fn name(file: &File) -> String {

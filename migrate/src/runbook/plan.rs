@@ -3,8 +3,8 @@
 use kr_text::shell::{operand, option, quoted};
 
 use super::{
-    COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, WAIT_IN_SYNC,
-    delete_znodes, phase, remark, run, storage,
+    COPIED_PER_MINUTE, Cluster, Instruction, REQUIRE_ZOOKEEPER_SHELL, RESTART_MINUTES, Runbook, Step,
+    TRY_ZOOKEEPER_SHELL, VERIFY, WAIT_IN_SYNC, delete_znodes, phase, remark, run, storage,
 };
 use crate::config::Stage;
 use crate::phase::Goal;
@@ -100,7 +100,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         ),
         run("judge check"),
         run("judge dry-run"),
-        run("try_zk"),
+        run(TRY_ZOOKEEPER_SHELL),
     ];
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
@@ -116,9 +116,13 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
 fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = cluster.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok());
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
-    let mut actions = vec![remark(
-        "controllers also need the JAAS file of the brokers if ZooKeeper or the listeners use one",
-    )];
+    let mut actions = vec![
+        remark(
+            "each controller needs a service, with the JAAS file of the brokers if they have one; `kr migrate prepare` \
+        writes examples to the folder services",
+        ),
+        cluster.require_access(Goal::Controllers, Stage::Controllers),
+    ];
     for file in cluster.of(Stage::Controllers) {
         let version = quoted(&cluster.files.version);
         actions.push(cluster.install("set_up", file, &format!(" {id} {version} {}", storage(file))));
@@ -141,6 +145,8 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
     let partitions = cluster.model.map_or(0, |model| model.assignments().count());
     let minutes = Some(cluster.roll_minutes() + partitions / COPIED_PER_MINUTE + 1);
     let title = "Restart brokers in migration mode: the last one starts the copy (D copy, then E hybrid)";
+    let mut actions = vec![run(TRY_ZOOKEEPER_SHELL), cluster.require_access(Goal::Brokers, Stage::Migrate)];
+    actions.extend(cluster.roll(Goal::Brokers, Stage::Migrate));
     Step {
         signals: vec![
             "the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\""
@@ -151,13 +157,16 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
         way_back:
             "possible, with a short time without a controller: `kr migrate rollback plan --from brokers`"
                 .to_owned(),
-        ..step(Phase::Brokers, "2", title, minutes, cluster.roll(Goal::Brokers, Stage::Migrate))
+        ..step(Phase::Brokers, "2", title, minutes, actions)
     }
 }
 
 fn dual_write(cluster: &Cluster<'_>) -> Step {
-    let mut actions = cluster.roll(Goal::DualWrite, Stage::Kraft);
-    actions.insert(0, remark("do not format the storage of the brokers: it is used as it is"));
+    let mut actions = vec![
+        remark("do not format the storage of the brokers: it is used as it is"),
+        cluster.require_access(Goal::DualWrite, Stage::Kraft),
+    ];
+    actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
     let minutes = Some(cluster.roll_minutes());
     Step {
         signals: vec![
@@ -181,6 +190,7 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
             "POINT OF NO RETURN: after the first of these controllers becomes active, there is no way back",
         ),
     ];
+    actions.push(cluster.require_access(Goal::Final, Stage::Finalize));
     actions.push(cluster.down_first(Goal::Final, Stage::Finalize));
     for file in cluster.of(Stage::Finalize) {
         let note = format!("{} gets `{}`", super::name(file), cluster.path(file));
@@ -202,7 +212,8 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
 
 fn clean_up() -> Step {
     const NAME: &str = "clean-up";
-    let mut actions = delete_znodes(Goal::CleanUp).to_vec();
+    let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
+    actions.extend(delete_znodes(Goal::CleanUp));
     actions.extend([
         remark("stop ZooKeeper if no one else uses it"),
         remark("upgrade metadata.version, and check what Kafka 4.0 no longer supports: `kr migrate post`"),

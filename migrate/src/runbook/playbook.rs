@@ -1,82 +1,64 @@
-//! A runbook as an Ansible playbook: a block of tasks for each step, which runs when its name is given as a tag.
+//! A runbook as an Ansible playbook, which runs one step of the script and shows its output.
 //!
-//! The tasks run the commands of the script with the same functions, from the machine that Ansible runs on. Text from
-//! the cluster is marked `!unsafe`, so that Ansible does not evaluate it as a template.
+//! The script runs in the foreground on the machine of Ansible, so that Ctrl-C stops it. It is marked `!unsafe`, so that
+//! Ansible does not evaluate text from the cluster as a template.
 
 use std::fmt::Write as _;
 
-use super::shell::definitions;
+use serde_json::Value;
+
+use super::text::script;
 use super::{Runbook, Step};
 
-/// File next to the playbook that waits report to, because Ansible shows the output of a task only when it has failed.
-const PROGRESS_LOG: &str = "migration.log";
-/// Keys of a task that make Ansible print a line every five seconds. The commands have their own, shorter time limits.
-const POLLED: &str = "          async: 86400\n          poll: 5\n";
+/// Task that rejects a mistyped tag, for which Ansible would run nothing and report success.
+const CHECK_TAGS: &str = r#"  tasks:
+    - name: Check the tags
+      tags: [always]
+      when: ansible_run_tags | list | difference(steps + ['all'])
+      ansible.builtin.fail:
+        msg: "unknown step; use --tags with one of {{ steps | join(' ') }}"
+"#;
 
-/// The playbook: `ansible-playbook FILE --tags brokers` runs that step and stops at the first failure.
+/// Tasks of every step. Ansible shows no output while a task runs, so the script also reports to a file.
+const RUN_STEP: &str = r#"      block:
+        - name: "Run the step {{ step }} (progress and alarms: tail -f migration.log)"
+          ansible.builtin.command:
+            argv: [sh, -c, 'exec 2>&1; eval "$(cat)"', sh, "{{ step }}"]
+            stdin: "{{ script }}"
+          environment:
+            PROGRESS_LOG: migration.log
+          register: result
+          failed_when: false
+        - name: Show the output
+          ansible.builtin.debug:
+            var: result.stdout_lines
+        - name: Stop after a failure
+          when: result.rc != 0
+          ansible.builtin.fail:
+            msg: "the step {{ step }} ended with exit code {{ result.rc }}; see its output above"
+"#;
+
+/// Returns the playbook: `ansible-playbook FILE --tags brokers` runs that step and stops at the first failure.
 pub fn playbook(runbook: &Runbook) -> String {
-    let mut text = String::from("# Run one step at a time: ansible-playbook FILE --tags STEP\n");
-    let _ = write!(
-        text,
-        "- name: {}\n  hosts: localhost\n  connection: local\n  gather_facts: false\n  vars:\n    functions: !unsafe |\n",
-        word(&runbook.title)
+    // JSON is valid YAML.
+    let title = Value::from(runbook.title.as_str());
+    let steps: Value = runbook.steps.iter().flat_map(Step::names).collect();
+    let mut text = format!(
+        "# Run one step at a time: ansible-playbook FILE --tags STEP\n- name: {title}\n  hosts: localhost\n  \
+         connection: local\n  gather_facts: false\n  vars:\n    steps: {steps}\n    script: !unsafe |\n"
     );
-    for line in format!("set -eu\nPROGRESS_LOG={PROGRESS_LOG}\n{}", definitions(&runbook.variables)).lines() {
+    for line in script(runbook).lines() {
         let _ = writeln!(text, "      {line}");
     }
-    text.push_str("  tasks:\n");
-    runbook.steps.iter().for_each(|step| text.push_str(&block(step)));
+    text.push_str(CHECK_TAGS);
+    for step in &runbook.steps {
+        // Nothing runs without a tag, so that the operator starts each step explicitly.
+        let tags: Value = std::iter::once("never".to_owned()).chain(step.names()).collect();
+        let [title, name] = [format!("{}: {}", step.label, step.title), step.name.clone()].map(Value::from);
+        let _ = write!(
+            text,
+            "    - name: {title}\n      tags: {tags}\n      vars:\n        step: {name}\n{RUN_STEP}"
+        );
+    }
     text
-}
-
-fn block(step: &Step) -> String {
-    // Nothing runs without a tag, so that the operator starts each step explicitly.
-    let tags: Vec<String> = step.names().iter().map(|name| word(name)).collect();
-    let title = word(&format!("{}: {}", step.label, step.title));
-    let mut text = format!("    - name: {title}\n      tags: [never, {}]\n      block:\n", tags.join(", "));
-    let blockers = step.blockers.iter().map(|blocker| message_task(&format!("solve first: {blocker}")));
-    let actions = step.actions.iter().map(|action| match &action.command {
-        Some(command) => task(command),
-        None => message_task(action.note.as_deref().unwrap_or_default()),
-    });
-    let gate = step.gate.iter().map(|command| task(command));
-    blockers.chain(actions).chain(gate).for_each(|task| text.push_str(&task));
-    text
-}
-
-/// A task that prints a message.
-fn message_task(words: &str) -> String {
-    format!(
-        "        - name: Note\n          ansible.builtin.debug:\n            msg: !unsafe {}\n",
-        word(words)
-    )
-}
-
-/// A task that runs a command.
-fn task(command: &str) -> String {
-    let words: Vec<&str> = command.split(' ').collect();
-    let awaited = match words[..] {
-        ["wait_in_sync"] => Some("Wait until all replicas are in sync".to_owned()),
-        ["wait_for_phase", phase, ..] => Some(format!("Wait for phase {phase}")),
-        ["active_last", ..] => Some("Restart each controller and wait for the quorum".to_owned()),
-        ["roll", _, node, ..] => Some(format!("Restart {node} and wait until it is in sync")),
-        ["set_up", node, ..] => Some(format!("Format and start {node}")),
-        ["down_first", ..] => Some("Start the nodes that are down".to_owned()),
-        ["pass_gate", gate] => Some(format!("Pass the gate {gate}")),
-        _ => None,
-    };
-    let (name, polled) = match awaited {
-        Some(name) => (format!("{name} (progress and alarms: tail -f {PROGRESS_LOG})"), POLLED),
-        None => (words[..words.len().min(2)].join(" "), ""),
-    };
-    format!(
-        "        - name: {}\n          vars:\n            command: !unsafe {}\n          ansible.builtin.shell: \"{{{{ functions }}}}{{{{ command }}}}\"\n{polled}",
-        word(&name),
-        word(command)
-    )
-}
-
-/// Text as a scalar in double quotes, which YAML has in common with JSON.
-fn word(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
 }

@@ -8,7 +8,8 @@
 //! therefore also works in every earlier one.
 
 use super::{
-    Cluster, Instruction, RESTART_MINUTES, Runbook, Step, delete_znodes, phase, remark, run, storage,
+    Cluster, Instruction, REQUIRE_ZOOKEEPER_SHELL, RESTART_MINUTES, Runbook, Step, TRY_ZOOKEEPER_SHELL,
+    delete_znodes, phase, remark, run, storage,
 };
 use crate::config::Stage;
 use crate::model::Model;
@@ -86,7 +87,8 @@ fn step(title: &str, minutes: usize, actions: Vec<Instruction>) -> Step {
 
 /// Restarts each broker with its file of a phase. A broker that is down comes first.
 fn roll(cluster: &Cluster<'_>, goal: Goal, stage: Stage) -> Vec<Instruction> {
-    [vec![cluster.down_first(goal, stage)], cluster.roll(goal, stage)].concat()
+    [vec![cluster.require_access(goal, stage), cluster.down_first(goal, stage)], cluster.roll(goal, stage)]
+        .concat()
 }
 
 fn pass_gate(goal: Goal) -> String {
@@ -95,7 +97,7 @@ fn pass_gate(goal: Goal) -> String {
 
 /// Brokers leave KRaft mode while the controllers run.
 fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
-    let mut actions = vec![remark("the controllers keep running")];
+    let mut actions = vec![remark("the controllers keep running"), run(TRY_ZOOKEEPER_SHELL)];
     actions.extend(roll(cluster, Goal::BackToHybrid, Stage::Migrate));
     let signals = vec!["every broker is in /brokers/ids again".to_owned()];
     let gate = vec![pass_gate(Goal::Handover)];
@@ -104,7 +106,11 @@ fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
 
 /// The controllers stop, and a broker becomes the controller unless it still is.
 fn hand_over(cluster: &Cluster<'_>) -> Step {
-    let mut actions = vec![run(pass_gate(Goal::Handover))];
+    let mut actions = vec![
+        run(pass_gate(Goal::Handover)),
+        run(REQUIRE_ZOOKEEPER_SHELL),
+        cluster.require_access(Goal::Handover, Stage::Controllers),
+    ];
     actions
         .extend(cluster.of(Stage::Controllers).map(|file| run(format!("take_down {}", cluster.node(file)))));
     actions.push(remark(

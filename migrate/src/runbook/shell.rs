@@ -42,6 +42,9 @@ fn cluster(variables: &Variables) -> String {
         ("CONTROLLER_FILES", &variables.controller_files),
         ("MIGRATION_FILES", &variables.migration_files),
         ("KRAFT_FILES", &variables.kraft_files),
+        ("REPLACED_FILES", &variables.replaced_files),
+        ("COLOCATED_NODES", &variables.colocated_nodes),
+        ("BROKER_SERVICE", &variables.broker_service),
     ] {
         let _ = writeln!(text, "{name}={}", quoted(value));
     }

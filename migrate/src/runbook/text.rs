@@ -83,7 +83,8 @@ pub fn script(runbook: &Runbook) -> String {
     for note in &runbook.notes {
         let _ = writeln!(text, "# - {}", comment(note));
     }
-    let _ = write!(text, "set -eu\n\n{}", definitions(&runbook.variables));
+    // Without the trap, bash continues after Ctrl-C if the running command handles the signal.
+    let _ = write!(text, "set -eu\ntrap 'exit 130' INT\n\n{}", definitions(&runbook.variables));
     for step in &runbook.steps {
         let _ = write!(text, "\n{}() {{\n{}}}\n", function(step), body(step));
     }

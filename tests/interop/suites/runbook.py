@@ -157,6 +157,13 @@ class SshOperator(Operator):
     def _run_on(self, host, line):
         """Runs the command line of `ssh`. Like systemd, it does not wait until a started node is ready."""
         match shlex.split(line):
+            case ["systemctl", "cat", name] | ["sudo", "-n", "-l", "systemctl", _, name] | ["test", "-w", name, *_]:
+                self._node(host, name)
+            case ["command", "-v", "kafka-storage.sh", *_]:
+                pass
+            case ["test", "!", "-e", _, "||", "cat", file]:
+                path = self.cluster.properties(self._node(host, file))
+                return 0, path.read_text() if path.exists() else ""
             case ["sudo", "systemctl", verb, service]:
                 if verb in ("stop", "restart"):
                     self.cluster.stop(self._node(host, service))

@@ -7,7 +7,7 @@ use kr_kafka::finding::Severity;
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Runbook, Variables, rollback, text};
+use kr_migrate::runbook::{Runbook, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 
@@ -29,6 +29,7 @@ const HELP: &str = "The folder contains:
   A-zookeeper       the files of the brokers for a rollback
   plan.sh           the migration, one step at a time
   rollback.sh       the way back to ZooKeeper
+  services          example systemd services for the controllers
   brief.txt         one page for decision makers
 The files of the nodes contain the same secrets as yours, and only you can read them.
 
@@ -48,6 +49,7 @@ const FOLDER_HELP: &str = "Folder to create or update [default with --sample: sa
 
 const PLAN: &str = "plan.sh";
 const ROLLBACK: &str = "rollback.sh";
+const SERVICES: &str = "services";
 const BRIEF: &str = "brief.txt";
 /// Options that decide the content of the files of the nodes.
 const LAYOUT: [&str; 3] = ["voters", "controller-dir", "metadata-version"];
@@ -95,7 +97,7 @@ impl Item for PreparedFolder {
                 ("folder", item.folder.clone()),
                 ("controllers", item.voters.clone()),
                 ("node files", nodes.to_owned()),
-                ("other files", [PLAN, ROLLBACK, BRIEF].join(", ")),
+                ("other files", [PLAN, ROLLBACK, BRIEF, SERVICES].join(", ")),
             ]);
             if !item.findings.is_empty() {
                 page.gap();
@@ -167,6 +169,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
     let runbook = RunbookArgs { layout, files: folder.absolute(context).display().to_string() };
     runbook.adopt_written(&mut files)?;
     let planner = Planner::new(&input_args, &runbook, files, context).with_folder();
+    write_services(&mut folder, &planner)?;
     let inputs = write_rollback(&mut folder, &planner, zookeeper, context).await?;
     let verdict = inputs.verdict();
     let plan = planner.plan(&inputs, &verdict);
@@ -228,6 +231,18 @@ fn use_copy_of_zk_config(folder: &mut Folder, files: &Files, context: &Context) 
     let copy = files.files.iter().find(|file| file.stage == Stage::Rollback && Some(file.id) == id);
     let path = copy.map(|file| folder.absolute(context).join(file.path()).display().to_string());
     folder.stored.options.set("zk-config", path.as_deref());
+}
+
+/// Writes the example services, and removes those of an earlier layout.
+fn write_services(folder: &mut Folder, planner: &Planner<'_>) -> Result<(), CliError> {
+    let names = folder.stored.files.keys();
+    let mut unused: Vec<String> = names.filter(|name| name.starts_with(SERVICES)).cloned().collect();
+    for (name, content) in controller_services(&planner.cluster(None)) {
+        let path = format!("{SERVICES}/{name}");
+        unused.retain(|other| *other != path);
+        folder.write(&path, content.as_bytes())?;
+    }
+    unused.iter().try_for_each(|name| folder.retire(name))
 }
 
 /// Writes the script of the rollback, stores the addresses that it uses, and reads the inputs as other commands do.

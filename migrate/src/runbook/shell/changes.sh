@@ -46,6 +46,7 @@ is_due() { pass_gate "$@"; case $verdict in DONE*) return 1 ;; esac; }   # GATE 
 # run or an earlier attempt has left is moved away. Storage of another cluster stays.
 set_up() {                                                            # NODE HOST CLUSTER_ID VERSION DIRECTORY FILE
   is_due controllers "$1" || return 0
+  keep_file "$1" "$2"
   put "$1" "$2" "$6"
   if formatted=$(format "$1" "$2" "$3" "$4" 2>&1); then progress "$formatted"; else
     progress "$formatted"
@@ -64,7 +65,20 @@ roll() {                                                              # GATE NOD
   restart_with "$2" "$3" "$4"
   wait_for_node "$1" "$2"
 }
-restart_with() { progress "$1: restarting"; put "$1" "$2" "$3"; restart "$1" "$2"; }   # NODE HOST FILE
+restart_with() {                                                      # NODE HOST FILE
+  keep_file "$1" "$2"
+  progress "$1: restarting"
+  put "$1" "$2" "$3"
+  restart "$1" "$2"
+}
+# Saves the file that a node has now under the next free number. Only the owner can read the copy.
+keep_file() {                                                         # NODE HOST
+  kept_text=$(fetch "$1" "$2") kept_number=1
+  [ -n "$kept_text" ] || return 0
+  while [ -e "$REPLACED_FILES/$1.$kept_number" ]; do kept_number=$((kept_number + 1)); done
+  (umask 077 && mkdir -p -- "$REPLACED_FILES" && printf '%s\n' "$kept_text" >"$REPLACED_FILES/$1.$kept_number")
+  progress "$1: its previous file is in $REPLACED_FILES/$1.$kept_number"
+}
 wait_for_node() {                                                     # GATE NODE
   case $1:$2:$WITHOUT$WAIVERS in
     *:controller-*) wait_for_quorum ;;

@@ -22,12 +22,14 @@ zk() {
   fi
 }
 zk_shell() (
+  zk_tool=zookeeper-shell.sh
+  if ! command -v "$zk_tool" >/dev/null && command -v zookeeper-shell >/dev/null; then zk_tool=zookeeper-shell; fi
   [ -z "$ZK_JAAS" ] || export KAFKA_OPTS="${KAFKA_OPTS:-} -Djava.security.auth.login.config=$ZK_JAAS"
   if zk_tls_settings | grep -i '^ *zookeeper\.ssl\.client\.enable *[=:] *true' >/dev/null; then
     exec 4<&0
-    zk_tls_settings | zookeeper-shell.sh "$ZOOKEEPER" -zk-tls-config-file /dev/fd/3 "$@" 3<&0 <&4
+    zk_tls_settings | "$zk_tool" "$ZOOKEEPER" -zk-tls-config-file /dev/fd/3 "$@" 3<&0 <&4
   else
-    zookeeper-shell.sh "$ZOOKEEPER" "$@"
+    "$zk_tool" "$ZOOKEEPER" "$@"
   fi
 )
 # Prints the TLS settings for the ZooKeeper shell, which does not know config providers. The last value of a key applies.

@@ -72,8 +72,35 @@ wait_for_phase() {                                                    # PHASE MI
 }
 
 cluster_id() { zk get /cluster/id | sed -n 's/.*"id":"\([^"]*\)".*/\1/p'; }
-# Warns early if the ZooKeeper shell does not work, because a rollback needs it.
+# Fails unless the ZooKeeper shell works. With zookeeper.set.acl, reading this node needs the same identity as a deletion.
+probe_zk() {
+  if zk_output=$(zk get /config/brokers 2>&1); then
+    case $zk_output in *'Insufficient permission'* | *'Authentication is not valid'*) ;; *) return 0 ;; esac
+  fi
+  progress "$(printf '%s\n' "$zk_output" | tail -n 3)" >&2
+  return 1
+}
 try_zk() {
-  zk get /cluster/id >/dev/null ||
-    echo 'warning: the function zk cannot read ZooKeeper: a rollback needs it, so fix it before you continue' >&2
+  probe_zk || progress 'warning: the function zk cannot read ZooKeeper: a rollback needs it, so fix it before you continue' >&2
+}
+require_zk() {
+  ! probe_zk || return 0
+  progress 'error: the function zk cannot read ZooKeeper, so nothing was changed' >&2
+  progress "hint: put zookeeper-shell.sh on the path, and set ZK_JAAS or ZK_AUTH to the login of the brokers" >&2
+  exit 1
+}
+# Ends the script unless it has access to every node that the step still has to change.
+require_access() {                                                    # GATE start|restart|stop NODE HOST NODE HOST ...
+  access_gate=$1 access_action=$2
+  shift 2
+  while [ $# -gt 0 ]; do
+    case $access_gate,$WITHOUT, in rollback-*,"$1",*) shift 2; continue ;; esac
+    if ! probe "$1" "$2" "$access_action" && is_due "$access_gate" "$1"; then
+      progress "error: cannot $access_action $1 on $2, so nothing was changed" >&2
+      progress 'hint: provide what is missing, or adapt the functions at the top of the script' >&2
+      case $access_gate in rollback-*) progress "hint: if its machine is lost, run this step again with WITHOUT=$1" >&2 ;; esac
+      exit 1
+    fi
+    shift 2
+  done
 }

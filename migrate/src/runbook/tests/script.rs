@@ -159,7 +159,7 @@ fn zookeeper_shell_gets_its_secrets_through_pipes() {
         addauth digest \"super:e f\"\ndelete /migration\n";
     assert!(ran.output.contains(read), "{}", ran.output);
     let calls: Vec<&String> = ran.calls.iter().filter(|call| call.starts_with("zk ")).collect();
-    assert_eq!(calls, ["zk -zk-tls-config-file /dev/fd/3 "; 4]);
+    assert_eq!(calls, ["zk -zk-tls-config-file /dev/fd/3 "; 5]);
 }
 
 #[test]
@@ -184,7 +184,12 @@ fn no_step_changes_anything_if_kr_fails() {
     let cluster = cluster_of(&files, None);
     for runbook in [plan(&cluster), rollback(&cluster, Stage::Kraft).expect("there is a way back")] {
         for step in &runbook.steps {
-            let ran = run_step(&runbook, &step.name, &format!("{CHANGES}; kr() {{ return 4; }}"), &[]);
+            let ran = run_step(
+                &runbook,
+                &step.name,
+                &format!("{CHANGES}; fetch() {{ :; }}; probe() {{ :; }}; kr() {{ return 4; }}"),
+                &[],
+            );
             assert_eq!((ran.code, ran.calls), (Some(4), vec![]), "{}: {}", step.name, ran.output);
         }
     }
@@ -259,9 +264,86 @@ fn rollback_renames_only_the_storage_of_the_right_controller() {
         file.properties = Properties::parse("controller", text.as_bytes());
     }
     let runbook = rollback(&cluster_of(&files, None), Stage::Kraft).expect("there is a way back");
-    let ran = run_step(&runbook, "3", r#"ssh() { shift 2; [ "$1" = sudo ] || sh -c "$*"; }"#, &[]);
+    let ran = run_step(
+        &runbook,
+        "3",
+        r#"probe() { :; }; fetch() { :; }; ssh() { shift 2; [ "$1" = sudo ] || sh -c "$*"; }"#,
+        &[],
+    );
     assert_eq!(ran.code, Some(0), "{}", ran.output);
     assert!(!storage.path().join("it's-3001").exists() && storage.path().join("it's-3002").exists());
     assert_eq!(fs::read_dir(&storage).expect("it exists").count(), 2);
     assert!(ran.output.contains("delete the storage of controller-3002"), "{}", ran.output);
+}
+
+#[test]
+fn rollback_stops_no_controller_without_a_working_zookeeper_shell() {
+    let runbook = rollback(&cluster_of(&made(""), None), Stage::Kraft).expect("there is a way back");
+    for (shell, stops) in
+        [("return 127", 0), ("echo 'Insufficient permission : /config/brokers'", 0), ("echo null", 3)]
+    {
+        let ran =
+            run_step(&runbook, "2", &format!("zk() {{ {shell}; }}; stop() {{ echo stop >>calls; }}"), &[]);
+        assert_eq!(ran.calls.iter().filter(|call| *call == "stop").count(), stops, "{}", ran.output);
+        assert_eq!(ran.code == Some(0), stops > 0, "{}", ran.output);
+    }
+}
+
+#[test]
+fn zookeeper_shell_is_also_found_under_its_name_in_confluent_platform() {
+    let rename = "mv zookeeper-shell.sh zookeeper-shell";
+    let ran = run_step(&plan(&cluster_of(&made(""), None)), "clean-up", rename, &[]);
+    assert!(ran.calls.contains(&"zk delete /migration ".to_owned()), "{}", ran.output);
+}
+
+#[test]
+fn step_changes_no_node_without_access_to_the_last_one() {
+    const FUNCTIONS: &str = r#"
+        ssh() { case "$*" in *3003*) return 1 ;; *'sudo systemctl'*) echo change >>calls ;; esac; }
+        scp() { echo change >>calls; }
+        gate() { case "$WITHOUT $*" in controller-3003*3003*) echo DONE ;; esac; }
+    "#;
+    let files = made("");
+    let forward = plan(&cluster_of(&files, None));
+    let back = rollback(&cluster_of(&files, None), Stage::Kraft).expect("there is a way back");
+    for (runbook, step) in [(&forward, "controllers"), (&forward, "final"), (&back, "2")] {
+        let ran = run_step(runbook, step, FUNCTIONS, &[]);
+        assert!(ran.code == Some(1) && !ran.calls.contains(&"change".to_owned()), "{}", ran.output);
+        assert!(ran.output.contains("missing on north: the service kafka-controller-3003"), "{}", ran.output);
+    }
+    let ran = run_step(&back, "2", &format!("{FUNCTIONS}WITHOUT=controller-3003"), &[]);
+    assert_eq!(ran.code, Some(0), "{}", ran.output);
+}
+
+#[test]
+fn controllers_on_one_host_get_separate_files_and_services() {
+    let mut files = made("");
+    files.files[2].properties.set("advertised.listeners", "CONTROLLER://south:9093", None);
+    let cluster = cluster_of(&files, None);
+    let ran = run_step(&plan(&cluster), "controllers", r#"scp() { echo "$3" >>calls; }"#, &[]);
+    let expected = [("north", "-3001"), ("north", "-3002"), ("south", "")];
+    let services = controller_services(&cluster);
+    assert_eq!(services.len(), expected.len());
+    for ((name, service), (host, suffix)) in services.into_iter().zip(expected) {
+        let path = format!("/etc/kafka/controller{suffix}.properties");
+        assert!(ran.calls.contains(&format!("{host}:{path}")) && service.contains(&path), "{:?}", ran.calls);
+        assert_eq!(name, format!("kafka-controller{suffix}.service"));
+    }
+}
+
+#[test]
+fn replaced_file_is_kept_beside_earlier_copies() {
+    const FUNCTIONS: &str = "mkdir -p m/replaced; echo first >m/replaced/broker-1.1
+        fetch() { echo second; }; put() { cat m/replaced/*; }";
+    let runbook = plan(&cluster_of(&made(""), None));
+    let ran = run_step(&runbook, "brokers", FUNCTIONS, &[]);
+    assert!(ran.output.contains("first\nsecond\n"), "{}", ran.output);
+    let ran = run_step(&runbook, "brokers", "fetch() { return 1; }", &[]);
+    assert!(ran.code == Some(1) && !ran.output.contains("restarting"), "{}", ran.output);
+}
+
+#[test]
+fn playbook_starts_no_detached_job() {
+    let text = playbook(&plan(&cluster_of(&made(""), None)));
+    assert!(text.contains("step: \"final\"") && !text.contains("async:"), "{text}");
 }
