@@ -68,6 +68,8 @@ pub struct Context {
     pub(crate) open_change: Option<JournalEntry>,
     /// Cluster that a verb of `kr dev` acts on.
     pub(crate) dev_cluster: OnceLock<String>,
+    /// Folder that a verb of `kr migrate` acts on.
+    pub(crate) migration_folder: Option<std::path::PathBuf>,
     /// Rights that the command needs.
     pub(crate) rights: Rights,
     /// Progress of the running step of an operation.
@@ -117,6 +119,7 @@ impl Context {
             deadline: Deadline::default(),
             open_change: None,
             dev_cluster: OnceLock::new(),
+            migration_folder: None,
             rights: Rights::default(),
             step_progress: None,
             unknown: Vec::new(),

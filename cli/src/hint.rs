@@ -4,9 +4,11 @@
 //! these when the message is printed: after `kr -c prod topic delete orders`, the hint `kr undo apply 7` becomes
 //! `kr undo apply 7 -c prod`.
 
+use std::path::Path;
+
 use kr_client::options::properties;
 use kr_devcluster::ClusterDir;
-use kr_text::shell::option;
+use kr_text::shell::{option, word};
 use serde_json::Value;
 
 use crate::args::GlobalArgs;
@@ -24,8 +26,12 @@ const SELECTION: [&str; 5] = ["-b", "--bootstrap-server", "--bootstrap-controlle
 /// Options with which a command uses no cluster.
 const WITHOUT_CLUSTER: [&str; 4] = ["--help", "--list", "--sample", "--version"];
 
+/// Verbs of `kr migrate` that take a folder, besides the gates.
+const VERBS_WITH_FOLDER: [&str; 10] =
+    ["brief", "check", "dry-run", "nightly", "plan", "post", "prepare", "rehearse", "status", "verify"];
+
 /// Fields and columns whose text is written by `kr`. All others may contain data, which must not be changed.
-const ADVICE_FIELDS: [&str; 18] = [
+const ADVICE_FIELDS: [&str; 19] = [
     "advice",
     "broker_remedy",
     "condition",
@@ -43,6 +49,7 @@ const ADVICE_FIELDS: [&str; 18] = [
     "trouble",
     "warnings",
     "way_back",
+    "what to do",
     "why",
 ];
 
@@ -55,6 +62,8 @@ pub(crate) struct Target {
     cluster: String,
     /// Selects the cluster in the verbs of `kr dev`.
     dev: String,
+    /// Folder of a migration, which replaces the other options in the verbs of `kr migrate` that take one.
+    migration: Option<String>,
 }
 
 impl Target {
@@ -72,7 +81,7 @@ impl Target {
             Some(chosen) => name_option(chosen.value.cluster(), environment),
             None => String::new(),
         };
-        Self { config: config_option(&global), cluster: cluster_options(&global), dev }
+        Self { config: config_option(&global), cluster: cluster_options(&global), dev, migration: None }
     }
 
     /// Returns the target of a verb of `kr dev`. Other commands log in as the administrator, whatever the shell selects.
@@ -81,7 +90,15 @@ impl Target {
             config: config_option(global),
             cluster: cluster_options(&admin_of(name, global, environment)),
             dev: name_option(name, environment),
+            migration: None,
         }
+    }
+
+    /// Adds the folder of a migration.
+    pub(crate) fn with_migration(self, folder: Option<&Path>) -> Self {
+        let operand =
+            |path: &str| if path.starts_with('-') { word(&format!("./{path}")) } else { word(path) };
+        Self { migration: folder.map(|folder| operand(&folder.to_string_lossy())), ..self }
     }
 
     /// Returns the options for a command that connects to the cluster.
@@ -125,6 +142,9 @@ impl Target {
 
     fn in_pipe(&self, words: &[&str]) -> String {
         let commands = words.split(|word| *word == "|").map(|command| {
+            if let Some(command) = self.with_folder(command) {
+                return command;
+            }
             // Options must come before `--`.
             let end = command.iter().position(|word| *word == "--").unwrap_or(command.len());
             let (own, operands) = command.split_at(end);
@@ -132,6 +152,19 @@ impl Target {
             [&[start.as_str()], operands].concat().join(" ")
         });
         commands.collect::<Vec<_>>().join(" | ")
+    }
+
+    /// Returns a command of `kr migrate` with the folder after its verb, or `None` if it takes no folder.
+    fn with_folder(&self, words: &[&str]) -> Option<String> {
+        let folder = self.migration.as_deref()?;
+        let (verb, rest) = words.split_at(match words {
+            _ if words.iter().any(|word| WITHOUT_CLUSTER.contains(word)) => return None,
+            ["kr", "migrate", "gate", _, ..] => 4,
+            ["kr", "migrate", verb, ..] if VERBS_WITH_FOLDER.contains(verb) => 3,
+            _ => return None,
+        });
+        let has_folder = rest.first().is_some_and(|word| *word == "--" || !word.starts_with('-'));
+        Some(if has_folder { words.join(" ") } else { [verb, &[folder], rest].concat().join(" ") })
     }
 
     /// Returns the options that a command takes and does not have yet.
@@ -235,7 +268,21 @@ mod tests {
     use super::*;
 
     fn target() -> Target {
-        Target { config: String::new(), cluster: " -c 'my prod'".to_owned(), dev: " --name test".to_owned() }
+        Target { cluster: " -c 'my prod'".to_owned(), dev: " --name test".to_owned(), ..Target::default() }
+    }
+
+    #[test]
+    fn folder_of_a_migration_follows_the_verb() {
+        let target = target().with_migration(Some(Path::new("-a b")));
+        for (command, wanted) in [
+            ("kr migrate prepare --logs a", "kr migrate prepare './-a b' --logs a"),
+            ("kr migrate gate finalize", "kr migrate gate finalize './-a b'"),
+            ("kr migrate check other", "kr migrate check other"),
+            ("kr migrate check --list", "kr migrate check --list"),
+            ("kr wait", "kr wait -c 'my prod'"),
+        ] {
+            assert_eq!(target.in_command(command), wanted);
+        }
     }
 
     #[test]

@@ -102,7 +102,7 @@ pub fn changed_by_cluster(now: &Files, recorded: &Fingerprints) -> Option<Sympto
 /// Returns a blocker for each broker that runs or has replicas, but has no files: the copy would wait for it forever.
 pub fn brokers_without_files(model: &Model, files: &[PhaseFile]) -> Vec<Symptom> {
     let mut ids = registered(model);
-    ids.extend(model.replicas().map(|id| id.0));
+    ids.extend(model.brokers_with_replicas());
     ids.retain(|id| files.iter().all(|file| file.properties.node_id() != Some(*id)));
     let symptom = |id| {
         Symptom::of(format!("broker {id}"), "the folder is out of date: it has no files for this broker")

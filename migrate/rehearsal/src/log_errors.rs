@@ -7,6 +7,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
 use kr_collections::OrderBy as _;
+use kr_migrate::source::logs::{FaultKind, Logs};
 
 /// Maximum length of a message in characters.
 const MAX_CHARS: usize = 300;
@@ -152,7 +153,8 @@ impl LogReader {
         };
         let mut errors: Vec<(String, LogError)> = groups.into_values().filter_map(classify).collect();
         errors.order_by_key(|(time, error)| (error.rank(), time.clone()));
-        Ok(errors.into_iter().map(|(_, error)| error).collect())
+        let dead = if has_failed { dead_threads(logs)? } else { Vec::new() };
+        Ok(dead.into_iter().chain(errors.into_iter().map(|(_, error)| error)).collect())
     }
 
     /// Returns the complete lines that were added to a file.
@@ -166,6 +168,23 @@ impl LogReader {
         *position += bytes.len() as u64;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
+}
+
+/// Returns the threads that have died since their nodes last started. They can make a later step fail.
+fn dead_threads(logs: &[PathBuf]) -> io::Result<Vec<LogError>> {
+    let mut errors = Vec::new();
+    for path in logs {
+        let mut log = Logs::default();
+        log.add(path).map_err(io::Error::other)?;
+        let node = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+        let dead = log.faults.into_values().flatten().filter(|(kind, _)| *kind == FaultKind::DeadThread);
+        errors.extend(dead.map(|(_, text)| LogError {
+            message: format!("{node} needs a restart: {}", shortened(&text)),
+            count: 1,
+            harmless: None,
+        }));
+    }
+    Ok(errors)
 }
 
 /// Returns the time of an error line, and its message without node and logger.
@@ -228,6 +247,19 @@ mod tests {
 
     fn read(has_failed: bool) -> Vec<(String, bool)> {
         errors(LOG, has_failed).into_iter().map(|error| (error.message, error.harmless.is_some())).collect()
+    }
+
+    #[test]
+    fn thread_that_died_in_an_earlier_step_is_the_first_cause() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::create_dir(directory.path().join("broker-2")).unwrap();
+        let logs = [directory.path().join("broker-2/server.log")];
+        std::fs::write(&logs[0], "[1] ERROR [alter-partition]: Error due to (kafka.server.Thread)\n")
+            .unwrap();
+        let mut reader = LogReader::default();
+        reader.read_new(&logs, false).unwrap();
+        let errors = reader.read_new(&logs, true).unwrap();
+        assert_eq!(errors[0].message, "broker-2 needs a restart: the thread alter-partition has died");
     }
 
     #[test]

@@ -174,7 +174,7 @@ pub(super) fn configured_nodes<'a>(facts: &Facts<'a>) -> Vec<ConfiguredNode<'a>>
 fn without_file(facts: &Facts<'_>) -> Vec<(String, DynamicConfig)> {
     let model = facts.model();
     let mut ids = registered(model);
-    ids.extend(model.replicas().map(|id| id.0));
+    ids.extend(model.brokers_with_replicas());
     for id in facts.broker_files().filter_map(|file| broker_id(file, Some(model))) {
         ids.remove(&id);
     }

@@ -44,6 +44,8 @@ pub struct Facts<'a> {
     pub release: Option<Release>,
     /// Differences between the folder of the migration and its inputs.
     pub outdated: &'a [Symptom],
+    /// True if the question is whether the migration can be finalized now.
+    pub is_finalizing: bool,
     /// Waivers that are in effect.
     pub waivers: &'a [Waiver],
     /// The target `metadata.version`, and the driver's settings.
@@ -70,6 +72,7 @@ impl<'a> Facts<'a> {
             certificates: &[],
             release: None,
             outdated: &[],
+            is_finalizing: false,
             waivers: &[],
             settings,
             look_up,

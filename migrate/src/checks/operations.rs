@@ -202,7 +202,14 @@ pub(super) const CHECKS: &[Check] = &[
 ];
 
 fn migrating(facts: &Facts<'_>) -> Vec<Symptom> {
-    let registered = LogFacts::of(facts.log()).brokers.into_iter();
+    let log = LogFacts::of(facts.log());
+    // Until the last step begins, brokers are in ZooKeeper mode as planned.
+    let has_begun =
+        log.migration == Some(Migration::Post) || log.controllers.values().any(|has_flag| !has_flag);
+    if !has_begun && !facts.is_finalizing {
+        return Vec::new();
+    }
+    let registered = log.brokers.into_iter();
     let mut found: Vec<Symptom> = registered
         .filter(|(_, broker)| broker.is_migrating)
         .map(|(id, _)| Symptom::of(format!("broker {id}"), "registered as a migrating ZooKeeper broker"))
@@ -328,6 +335,10 @@ fn faults(facts: &Facts<'_>) -> Vec<Symptom> {
         FaultKind::ConfigsNotApplied => Symptom::of(file, text).with_fix(
             "correct or delete the dynamic config that the node rejects, then restart it; until then it may ignore \
             cluster defaults such as the retention",
+        ),
+        FaultKind::DeadThread => Symptom::of(file, text).with_fix(
+            "restart this node with its current file, even if replicas are out of sync: only a restart brings the \
+            thread back",
         ),
         FaultKind::RetryLoop => Symptom::of(file, text).with_fix(
             "repair the ZooKeeper node that another finding names; if there is none, check the health of ZooKeeper",

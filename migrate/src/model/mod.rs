@@ -113,6 +113,13 @@ impl Model {
         self.topics.values().flatten().flat_map(|topic| topic.partitions.values())
     }
 
+    /// Returns the brokers with replicas of copied topics. The copy waits for each of them.
+    pub fn brokers_with_replicas(&self) -> BTreeSet<i32> {
+        let topics = self.copied_topics().flat_map(|(_, topic)| topic);
+        let assignments = topics.flat_map(|topic| topic.partitions.values());
+        assignments.flat_map(|assignment| &assignment.replicas).map(|id| id.0).collect()
+    }
+
     /// Broker of each assigned replica.
     pub fn replicas(&self) -> impl Iterator<Item = NodeId> {
         self.assignments().flat_map(|assignment| assignment.replicas.iter().copied())

@@ -45,7 +45,7 @@ pub struct ZooKeeper {
     pub brokers: BTreeMap<i32, i64>,
     /// Names in `/brokers/ids` of nodes that belong to no running broker.
     pub leftover_brokers: Vec<String>,
-    /// Brokers that replicas are assigned to; `None` when topics were not read.
+    /// Brokers that replicas are assigned to, apart from deleted topics; `None` when topics were not read.
     pub assigned: Option<BTreeSet<i32>>,
     /// Time of the last change of a leader or an ISR, milliseconds since 1970; `None` when partitions were not read.
     pub isr_changed_ms: Option<i64>,
@@ -72,7 +72,7 @@ impl ZooKeeper {
             migration: model.migration.clone(),
             brokers: model.brokers.keys().filter_map(broker).collect_map(),
             leftover_brokers: model.leftover_brokers.keys().cloned().collect(),
-            assigned: tree.get("/brokers/topics").map(|_| model.replicas().map(|id| id.0).collect()),
+            assigned: tree.get("/brokers/topics").map(|_| model.brokers_with_replicas()),
             topics_without_id: nameless.map(|(name, _)| name.clone()).collect(),
             is_copy: false,
         }

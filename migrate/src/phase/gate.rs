@@ -219,7 +219,7 @@ pub fn gate(facts: &Facts, assessment: &Assessment, request: &Request) -> Decisi
         }
         Some(_) => Answer::Wait,
     };
-    let is_restart = !matches!(request.goal, Goal::Controllers | Goal::Handover);
+    let is_restart = request.goal == Goal::Final || matches!(request.subject, Some(Subject::Broker(_)));
     Decision { answer, conditions, is_down: is_restart && now.is_down() }
 }
 

@@ -48,6 +48,8 @@ pub struct Assessment {
     pub brokers_to_come: BTreeSet<i32>,
     /// Next step, as a sentence.
     pub next: String,
+    /// Step that the operator can take now; `None` if there is a problem, or something to wait for.
+    pub next_goal: Option<Goal>,
     /// The dual write, once it has begun.
     pub dual_write: Option<DualWrite>,
     /// Problems, worst first.
@@ -60,13 +62,39 @@ pub fn assess(facts: &Facts) -> Assessment {
     let brokers_to_come = detect::pending_brokers(facts, phase);
     let next = detect::next(facts, phase, &brokers_to_come);
     let dual_write = detect::dual_write(facts, phase);
-    let mut assessment =
-        Assessment { phase, evidence, brokers_to_come, next, dual_write, troubles: Vec::new() };
+    let mut assessment = Assessment {
+        phase,
+        evidence,
+        brokers_to_come,
+        next,
+        next_goal: None,
+        dual_write,
+        troubles: Vec::new(),
+    };
     assessment.troubles = trouble::all(facts, &assessment);
     if let Some(obstacle) = obstacle(facts, &assessment) {
         obstacle.clone_into(&mut assessment.next);
+    } else if assessment.troubles.iter().all(|trouble| trouble.urgency == Urgency::Notice) {
+        assessment.next_goal = next_goal(facts, &assessment);
     }
     assessment
+}
+
+fn next_goal(facts: &Facts, assessment: &Assessment) -> Option<Goal> {
+    let has_flag = |is_controller| {
+        let mut nodes = facts.nodes.iter().filter(|node| node.is_controller == is_controller);
+        nodes.any(|node| node.seen.as_ref().is_ok_and(|seen| seen.is_migration_ready))
+    };
+    match assessment.phase? {
+        Phase::ZooKeeper if has_flag(false) => Some(Goal::BackToZooKeeper),
+        Phase::ZooKeeper => Some(Goal::Controllers),
+        Phase::Controllers | Phase::Brokers if !assessment.brokers_to_come.is_empty() => Some(Goal::Brokers),
+        Phase::Controllers | Phase::Brokers | Phase::Copy => None,
+        Phase::Hybrid => Some(Goal::DualWrite),
+        Phase::DualWrite => Some(Goal::Final),
+        Phase::Final if has_flag(true) => Some(Goal::Final),
+        Phase::Final => facts.zookeeper.as_ref()?.migration.as_ref().map(|_| Goal::CleanUp),
+    }
 }
 
 /// Returns the advice that replaces the next step while that step would be dangerous or useless.
@@ -74,6 +102,8 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
     let has = |urgency| assessment.troubles.iter().any(|trouble| trouble.urgency == urgency);
     let is_absent = |trouble: &Trouble| trouble.check == "T04" && trouble.urgency == Urgency::Notice;
     let is_migrating = assessment.phase.is_some_and(|phase| phase != Phase::ZooKeeper);
+    let has_controllers = is_migrating
+        || assessment.troubles.iter().any(|trouble| trouble.check == progress_checks::NO_QUORUM.id);
     let is_silent = |is_controller| {
         facts.nodes.iter().any(|node| node.is_controller == is_controller && node.seen.is_err())
     };
@@ -82,14 +112,11 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
         Some(Phase::Final) => return None,
         _ if facts.outage.is_some() => "wait until ZooKeeper answers",
         _ if is_silent(false)
-            || assessment
-                .troubles
-                .iter()
-                .any(|one| one.is_broker_down() || is_migrating && is_absent(one)) =>
+            || assessment.troubles.iter().any(|one| one.is_broker_down() || is_absent(one)) =>
         {
             "wait until all brokers are back in service"
         }
-        _ if is_migrating && has(Urgency::Stuck) => "solve the problems below first",
+        _ if has_controllers && has(Urgency::Stuck) => "solve the problems below first",
         _ if is_migrating && is_silent(true) => "wait until all controllers are back in service",
         _ => return None,
     })

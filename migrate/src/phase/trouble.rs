@@ -238,6 +238,12 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let controllers = || facts.nodes.iter().filter(|node| node.is_controller);
     let is_silent = controllers().all(|node| node.seen.is_err());
     let (urgency, what, remedy) = match assessment.phase? {
+        // Controllers create /migration when they start, even if they never elect a leader.
+        Phase::ZooKeeper if facts.zookeeper.as_ref()?.migration()?.metadata_offset <= 0 => (
+            Urgency::Stuck,
+            "controllers were started, but none of them answers; a broker still controls the cluster",
+            "read their logs; to begin again with other files, run the steps 2 and 3 of the rollback first",
+        ),
         Phase::ZooKeeper => return None,
         Phase::Controllers | Phase::Brokers => (
             Urgency::Stuck,
@@ -374,7 +380,9 @@ fn aborted(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
 /// so the migration is only stuck once it has been away for longer than a restart takes. Its departure changed the ISRs.
 fn absent_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let zookeeper = facts.zookeeper.as_ref()?;
-    let is_waiting = matches!(assessment.phase, Some(Phase::Controllers | Phase::Brokers));
+    let is_waiting = matches!(assessment.phase, Some(Phase::Controllers | Phase::Brokers))
+        // Upgrades and the last step of a rollback restart brokers in phase A.
+        || assessment.phase == Some(Phase::ZooKeeper) && !zookeeper.is_copy;
     let is_gone = |id: &&i32| !zookeeper.brokers.contains_key(id);
     let gone: Vec<&i32> = zookeeper.assigned.as_ref()?.iter().filter(is_gone).collect();
     if !is_waiting || gone.is_empty() {
@@ -382,7 +390,8 @@ fn absent_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     }
     let is_long = zookeeper.isr_changed_ms.is_some_and(|changed_ms| facts.now_ms - changed_ms > RESTART_MS);
     let urgency = if is_long { Urgency::Stuck } else { Urgency::Notice };
-    let what = format!("brokers {} hold replicas and are not running: the copy waits for them", list(gone));
+    let effect = if assessment.phase == Some(Phase::ZooKeeper) { "" } else { ": the copy waits for them" };
+    let what = format!("brokers {} hold replicas and are not running{effect}", list(gone));
     let remedy = "unless they are restarting, start them, or move their replicas with `kr reassign`";
     Some(Trouble::new(urgency, "T04", what, remedy))
 }

@@ -39,7 +39,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         brokers(cluster),
         dual_write(cluster),
         finalize(cluster),
-        clean_up(),
+        clean_up(cluster),
     ];
     for (before, blocker) in cluster.blockers {
         let step = match before {
@@ -74,6 +74,16 @@ fn step(to: Phase, number: &str, title: &str, minutes: Option<usize>, actions: V
         minutes,
         actions,
         ..Step::default()
+    }
+}
+
+/// Describes the rollback from a phase, with its command.
+fn way_back(cluster: &Cluster<'_>, summary: &str, from: Phase) -> String {
+    match &cluster.access.folder {
+        Some(folder) => {
+            format!("{summary}: `sh {} 1`, then 2 and 3", operand(&format!("{folder}/rollback.sh")))
+        }
+        None => format!("{summary}: `kr migrate rollback plan --from {}`", from.name()),
     }
 }
 
@@ -118,8 +128,8 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
     let mut actions = vec![
         remark(
-            "each controller needs a service, with the JAAS file of the brokers if they have one; `kr migrate prepare` \
-        writes examples to the folder services",
+            "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
+        examples in services/",
         ),
         cluster.require_access(Goal::Controllers, Stage::Controllers),
     ];
@@ -135,8 +145,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
             "the active controller logs \"No brokers are known to KRaft\"".to_owned(),
         ],
         gate: vec![phase(Phase::Controllers, 5)],
-        way_back: "stop the controllers, delete /migration: `kr migrate rollback plan --from controllers`"
-            .to_owned(),
+        way_back: way_back(cluster, "stop the controllers, delete /migration", Phase::Controllers),
         ..step(Phase::Controllers, "1", "Set up the controllers", minutes, actions)
     }
 }
@@ -154,9 +163,7 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
             "/controller names a KRaft controller, and the offset in /migration grows".to_owned(),
         ],
         gate: vec![phase(Phase::Hybrid, 30), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
-        way_back:
-            "possible, with a short time without a controller: `kr migrate rollback plan --from brokers`"
-                .to_owned(),
+        way_back: way_back(cluster, "possible, with a short time without a controller", Phase::Brokers),
         ..step(Phase::Brokers, "2", title, minutes, actions)
     }
 }
@@ -174,8 +181,7 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
             "clients keep working: producers and consumers reconnect once per restart".to_owned(),
         ],
         gate: vec![phase(Phase::DualWrite, 5), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
-        way_back: "possible, with two restarts of each broker: `kr migrate rollback plan --from dual-write`"
-            .to_owned(),
+        way_back: way_back(cluster, "possible, with two restarts of each broker", Phase::DualWrite),
         ..step(Phase::DualWrite, "3", "Restart brokers in KRaft mode", minutes, actions)
     }
 }
@@ -210,13 +216,14 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
     }
 }
 
-fn clean_up() -> Step {
+fn clean_up(cluster: &Cluster<'_>) -> Step {
     const NAME: &str = "clean-up";
+    let folder: String = cluster.access.folder.iter().map(|folder| format!(" {}", operand(folder))).collect();
     let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
     actions.extend([
         remark("stop ZooKeeper if no one else uses it"),
-        remark("upgrade metadata.version, and check what Kafka 4.0 no longer supports: `kr migrate post`"),
+        remark(format!("list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`")),
     ]);
     Step {
         name: NAME.to_owned(),

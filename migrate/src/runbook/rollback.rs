@@ -33,7 +33,8 @@ pub fn reached(model: &Model, log: Option<&MetadataLog>) -> Option<Stage> {
         return Some(Stage::Controllers);
     }
     // A broker that holds replicas and has left ZooKeeper has become a KRaft broker.
-    let has_left = model.replicas().any(|id| !model.brokers.contains_key(&id.0.to_string()));
+    let has_left =
+        model.brokers_with_replicas().iter().any(|id| !model.brokers.contains_key(&id.to_string()));
     Some(if has_left || model.brokers.is_empty() { Stage::Kraft } else { Stage::Migrate })
 }
 

@@ -38,6 +38,20 @@ pub enum FaultKind {
     ConfigsNotApplied,
     /// The migration driver keeps repeating a step.
     RetryLoop,
+    /// A thread has ended with an exception, and the node runs without it.
+    DeadThread,
+}
+
+/// Returns the name of the thread whose death a line reports (Kafka: `ShutdownableThread`, `KafkaThread`).
+fn dead_thread(line: &str) -> Option<&str> {
+    let (_, message) = line.split_once("] ERROR ")?;
+    match message.strip_prefix("Uncaught exception in thread '") {
+        Some(rest) => Some(rest.split_once('\'')?.0),
+        None => {
+            let (name, _) = message.strip_prefix('[')?.split_once(" Error due to")?;
+            name.trim_end_matches(':').strip_suffix(']')
+        }
+    }
 }
 
 /// Information from one or more log files.
@@ -118,6 +132,9 @@ impl Logs {
             line.split_once("ERROR ").filter(|(_, rest)| rest.contains(NOT_APPLIED))
         {
             self.fault = Some((file.to_owned(), FaultKind::ConfigsNotApplied, rest.to_owned()));
+        } else if let Some(thread) = dead_thread(line) {
+            self.fault =
+                Some((file.to_owned(), FaultKind::DeadThread, format!("the thread {thread} has died")));
         } else if let Some(start) = line.find(RETRY) {
             self.add_retry(file, &line[start..]);
         } else if line.contains("KRaftMigrationDriver") && line.contains("transitioning from") {
@@ -220,6 +237,22 @@ mod tests {
         let mut logs = Logs::default();
         lines.iter().chain(&[""]).for_each(|line| logs.add_line("a.log", line));
         logs.faults.into_values().flatten().collect()
+    }
+
+    #[test]
+    fn dead_thread_is_a_fault_but_a_failed_task_is_not() {
+        let cause = "java.lang.IllegalArgumentException: A metric named 'x' already exists";
+        let expected = [(FaultKind::DeadThread, format!("the thread alter-partition has died: {cause}"))];
+        for line in [
+            "[x] ERROR [alter-partition]: Error due to (kafka.server.NodeToControllerRequestThread)",
+            "[x] ERROR Uncaught exception in thread 'alter-partition': (org.apache.kafka.common.utils.KafkaThread)",
+        ] {
+            assert_eq!(faults_of(&[line, cause]), expected);
+        }
+        assert_eq!(
+            faults_of(&["[x] ERROR Uncaught exception in scheduled task 'isr-expiration'", cause]),
+            []
+        );
     }
 
     #[test]

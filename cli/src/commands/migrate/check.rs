@@ -100,7 +100,9 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         let rows = args.selected().map(MigrationCheckRow::from).chain(progress.map(MigrationCheckRow::from));
         return context.show(&Report::of(rows.collect()));
     }
-    let inputs = args.inputs.read(context).await?;
+    let mut inputs = args.inputs.read(context).await?;
+    inputs.is_finalizing =
+        !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);
     for target in &args.report {
         let results = CheckResult::all(args.selected(), &verdict);

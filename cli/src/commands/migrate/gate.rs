@@ -245,6 +245,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
     let (goal, args) = command.parts();
     let request = args.request(goal)?;
     let mut inputs = args.inputs.read_without_cluster_state(context).await?;
+    inputs.is_finalizing = goal == Goal::Final;
     let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
     // No leaders are elected during the handover, so its changes do not wait for all of ZooKeeper to be read.
     let mut facts = match (goal, &request.subject) {

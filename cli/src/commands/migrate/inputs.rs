@@ -74,6 +74,8 @@ pub(super) struct Inputs {
     pub(super) folder: Option<OpenFolder>,
     /// True for the sample cluster, embedded or in a folder.
     pub(super) is_sample: bool,
+    /// True if the question is whether the migration can be finalized now.
+    pub(super) is_finalizing: bool,
     /// Value of `--metadata-version`.
     version: String,
     evidence: Evidence,
@@ -210,6 +212,7 @@ impl InputArgs {
             version: self.target.name().to_owned(),
             evidence: Evidence::gather(&self.evidence, context).await?,
             waivers: waivers.unwrap_or_default(),
+            is_finalizing: false,
             zookeeper: None,
             log: None,
             nodes: Vec::new(),
@@ -245,6 +248,7 @@ impl Inputs {
             properties: &self.properties,
             nodes: &self.nodes,
             waivers: &self.waivers,
+            is_finalizing: self.is_finalizing,
             ..self.evidence.facts(&self.settings, Timestamp::now().as_millisecond())
         }
     }

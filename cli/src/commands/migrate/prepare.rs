@@ -14,7 +14,7 @@ use kr_migrate::timeline::Step;
 use super::brief::{Brief, Readiness};
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
-use super::folder::{self, Folder, FolderOptions, OptionValues, Reach, select_brokers};
+use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, Reach, select_brokers};
 use super::inputs::{InputArgs, Inputs, ZooKeeperData};
 use super::plan::Planner;
 use super::properties::open_node;
@@ -47,8 +47,6 @@ Exit code 3 means that a problem must be solved first, or that too little was re
 
 const FOLDER_HELP: &str = "Folder to create or update [default with --sample: sample-migration]";
 
-const PLAN: &str = "plan.sh";
-const ROLLBACK: &str = "rollback.sh";
 const SERVICES: &str = "services";
 const BRIEF: &str = "brief.txt";
 /// Options that decide the content of the files of the nodes.
@@ -201,6 +199,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 /// Returns the existing folder or a new one. With `--sample`, it copies the sample into it.
 fn open_folder(args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
     let path = args.inputs.folder.path.as_deref().unwrap_or(Path::new(sample::DEFAULT_FOLDER));
+    context.migration_folder = Some(path.to_owned());
     let mut folder =
         Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
     if args.sample || folder.stored.is_sample {

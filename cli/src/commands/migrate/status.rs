@@ -1,15 +1,20 @@
 //! `kr migrate status`: shows the phase of a migration, the next step and problems.
 
+use std::path::Path;
 use std::time::Duration;
 
-use kr_migrate::phase::{self, Assessment, DualWrite, Facts, Trouble, Urgency, assess, unmet_condition};
+use kr_migrate::phase::{
+    self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, unmet_condition,
+};
 use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 use tokio::time::Instant;
 
 use super::finding::SkippedChecks;
+use super::folder::{PLAN, ROLLBACK};
 use super::inputs::{InputArgs, Inputs};
 use super::state::StateReader;
 use crate::commands::prelude::*;
@@ -116,15 +121,24 @@ struct Status {
 }
 
 impl Status {
-    fn of(facts: &Facts, assessment: &Assessment) -> Self {
+    fn of(facts: &Facts, assessment: &Assessment, inputs: &Inputs) -> Self {
+        let is_leaderless = facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none());
+        let meaning = |phase| match phase {
+            Phase::Hybrid if is_leaderless => {
+                "the metadata was copied, but no KRaft controller reports a leader"
+            }
+            _ => phase.meaning(),
+        };
+        let in_folder = inputs.folder.as_ref().zip(assessment.next_goal);
+        let script_step = in_folder.map(|(open, goal)| script_step(&open.folder.path, goal));
         let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
         let skipped =
             facts.verdict.as_ref().zip(last_step).map(|(verdict, last)| SkippedChecks::of(verdict, last));
         Self {
             phase: assessment.phase.map(Phase::letter),
             name: assessment.phase.map(Phase::name),
-            meaning: assessment.phase.map(Phase::meaning),
-            next: assessment.next.clone(),
+            meaning: assessment.phase.map(meaning),
+            next: script_step.unwrap_or_else(|| assessment.next.clone()),
             brokers_to_come: assessment.brokers_to_come.iter().copied().collect(),
             dual_write: assessment.dual_write,
             troubles: assessment.troubles.clone(),
@@ -162,6 +176,21 @@ impl Status {
         page.heading("Seen");
         self.evidence.iter().for_each(|line| page.line(line));
         SkippedChecks::write(&self.skipped, page);
+    }
+}
+
+/// Returns the advice to take a step with the scripts of a folder.
+fn script_step(folder: &Path, goal: Goal) -> String {
+    let [plan, rollback] = [PLAN, ROLLBACK].map(|name| operand(&folder.join(name).to_string_lossy()));
+    match goal {
+        Goal::Controllers => format!("run `sh {plan} zookeeper`, then `sh {plan} controllers`"),
+        Goal::Brokers | Goal::DualWrite | Goal::CleanUp => format!("run `sh {plan} {}`", goal.name()),
+        Goal::Final => {
+            format!("after some days without problems, run `sh {plan} final`: there is no way back")
+        }
+        Goal::BackToHybrid => format!("run `sh {rollback} 1`"),
+        Goal::Handover => format!("run `sh {rollback} 2`"),
+        Goal::BackToZooKeeper => format!("finish the rollback: run `sh {rollback} 3`"),
     }
 }
 
@@ -221,7 +250,7 @@ async fn show_once(
 ) -> Result<Exit, CliError> {
     let facts = reader.read_with_verdict(inputs, context).await?;
     let assessment = assess(&facts);
-    let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment)]))?;
+    let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]))?;
     if let Some(outage) = reader.outage.take() {
         return Err(outage);
     }
@@ -249,7 +278,7 @@ async fn wait_for_phase(
         let unmet_condition = unmet_condition(wanted, &facts).or(first_alarm);
         let is_in_phase = is_phase_reached(wanted, assessment.phase);
         if is_in_phase && unmet_condition.is_none() {
-            return context.show(&Report::of(vec![Status::of(&facts, &assessment)]));
+            return context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]));
         }
         // There may be no controller for a moment during a failover, so an alarm must occur twice.
         let is_alarm = alarms().any(|alarm| !alarm.is_broker_down());
@@ -257,7 +286,7 @@ async fn wait_for_phase(
         if is_aborted || began.elapsed() + interval > wait_timeout {
             // The findings explain the failure. The last poll is shown if they cannot be read.
             let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(facts);
-            context.show(&Report::of(vec![Status::of(&facts, &assess(&facts))]))?;
+            context.show(&Report::of(vec![Status::of(&facts, &assess(&facts), inputs)]))?;
             if is_aborted {
                 return Ok(Exit::CONDITION);
             }

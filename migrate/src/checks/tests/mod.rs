@@ -44,6 +44,7 @@ struct World {
     certificates: Vec<Certificate>,
     release: Option<Release>,
     outdated: Vec<Symptom>,
+    is_finalizing: bool,
     settings: Settings,
 }
 
@@ -66,6 +67,7 @@ impl World {
             certificates: vec![others::certificate()],
             release: None,
             outdated: Vec::new(),
+            is_finalizing: true,
             settings: Settings::default(),
         }
     }
@@ -91,6 +93,7 @@ impl World {
             certificates: &self.certificates,
             release: self.release,
             outdated: &self.outdated,
+            is_finalizing: self.is_finalizing,
             ..Facts::new(&self.settings, NOW_MS)
         };
         match all().find(|check| check.id == id).expect("the check exists").rule.run(&facts) {
@@ -358,4 +361,20 @@ fn nodes_of_kafka_and_of_other_applications_are_not_unknown() {
         "/kafka-acl-extended/prefixed/Topic/team-",
     ];
     assert_eq!(Model::read(&tree(&paths.map(|path| (path, "")))).unknown_nodes, []);
+}
+
+#[test]
+fn brokers_in_zookeeper_mode_are_no_blocker_before_the_last_step() {
+    let mut world = World::with(|world| world.is_finalizing = false);
+    assert_eq!(world.ask("O01"), []);
+    world.log = log(1, 0, vec![level(21), state(3)]);
+    assert_eq!(world.ask("O01").len(), 1);
+}
+
+#[test]
+fn broker_with_only_replicas_of_deleted_topics_is_not_awaited() {
+    let topic = ("/brokers/topics/going", r#"{"version":3,"partitions":{"0":[3]}}"#);
+    let is_awaited =
+        |changes: &[(&str, &str)]| Model::read(&tree(changes)).brokers_with_replicas().contains(&3);
+    assert!(is_awaited(&[topic]) && !is_awaited(&[topic, ("/admin/delete_topics/going", "")]));
 }

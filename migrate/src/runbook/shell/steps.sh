@@ -53,13 +53,14 @@ wait_until() {                                                        # WHAT MIN
 }
 progress() { printf '%s\n' "$1"; [ -z "${PROGRESS_LOG:-}" ] || printf '%s\n' "$1" >>"$PROGRESS_LOG"; }
 show_problems() {
-  problems=$(with_secret migrate status ${WAIVERS:+--waivers "$WAIVERS"} 2>/dev/null | grep -A 1 -E '^(ALARM|STUCK)') || return 0
+  # shellcheck disable=SC2086 # LOGS is a list of patterns.
+  problems=$(with_secret migrate status ${WAIVERS:+--waivers "$WAIVERS"} ${LOGS:+--logs $LOGS} 2>/dev/null | grep -A 1 -E '^(ALARM|STUCK)') || return 0
   progress "$problems"
   case $problems in *' M07:'*) progress 'note: a broker that is still starting is also reported in this way' ;; esac
 }
 wait_in_sync() {
   wait_until 'all replicas are in sync' 30 \
-    'do not restart another broker; read the logs of the last restarted broker and of the active controller' \
+    'do not restart another broker, unless O11 names it; set LOGS to current logs of all nodes, to find a thread that has died' \
     kr_brokers wait --for isr-full
 }
 wait_for_quorum() {

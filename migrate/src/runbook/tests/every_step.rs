@@ -188,3 +188,26 @@ fn every_step_in_every_state_does_no_harm_and_continues_after_any_interruption()
         );
     }
 }
+
+#[test]
+fn planned_states_of_a_rollback_are_described_as_planned() {
+    let mut cluster = SimulatedCluster::default();
+    let facts = cluster.facts();
+    let subject = Some("controller-3001@c3001:9093".parse().expect("a node"));
+    let request = Request { subject, ..Request::new(Goal::BackToZooKeeper) };
+    assert_eq!(gate(&facts, &assess(&facts), &request).verdict(&request), "GO: controller-3001 is next");
+    cluster.brokers[0].mode = BrokerMode::Migration;
+    assert_eq!(assess(&cluster.facts()).next_goal, Some(Goal::BackToZooKeeper));
+    cluster.brokers[0].is_down = true;
+    let troubles = assess(&cluster.facts()).troubles;
+    assert_eq!((troubles[0].check, troubles[0].urgency.name()), ("T04", "notice"));
+}
+
+#[test]
+fn started_controllers_that_never_answer_are_a_problem() {
+    let mut cluster = SimulatedCluster::default();
+    assert_eq!(assess(&cluster.facts()).next_goal, Some(Goal::Controllers));
+    cluster.offset = Some(-1);
+    let assessment = assess(&cluster.facts());
+    assert_eq!((assessment.troubles[0].check, assessment.next_goal), ("M06", None));
+}

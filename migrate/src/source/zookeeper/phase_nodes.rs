@@ -7,7 +7,7 @@ use crate::tree::Tree;
 pub enum PhaseNodes {
     /// Controller, progress of the copy, and registered brokers.
     Basic,
-    /// Also the replica assignments, because a migration waits for every broker that has a replica.
+    /// Also assignments and deletions, because a migration waits for every broker with a replica of a remaining topic.
     Topics,
 }
 
@@ -52,6 +52,7 @@ impl PhaseNodes {
             [""] | ["controller" | "controller_epoch" | "migration" | "cluster" | "brokers"] => true,
             ["cluster", "id"] | ["brokers", "ids"] | ["brokers", "ids", _] => true,
             ["brokers", "topics"] | ["brokers", "topics", _] => self == Self::Topics,
+            ["admin"] | ["admin", "delete_topics"] | ["admin", "delete_topics", _] => self == Self::Topics,
             _ => false,
         }
     }
@@ -60,7 +61,7 @@ impl PhaseNodes {
     pub fn has_below(self, path: &str) -> bool {
         match path {
             "/" | "/brokers" | "/brokers/ids" | "/cluster" => true,
-            "/brokers/topics" => self == Self::Topics,
+            "/brokers/topics" | "/admin" | "/admin/delete_topics" => self == Self::Topics,
             _ => false,
         }
     }
@@ -80,6 +81,7 @@ mod tests {
             ("/brokers/topics", false, true),
             ("/brokers/topics/t", false, true),
             ("/brokers/topics/t/partitions", false, false),
+            ("/admin/delete_topics/t", false, true),
             ("/config", false, false),
         ] {
             assert_eq!(

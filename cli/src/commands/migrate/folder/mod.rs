@@ -27,6 +27,10 @@ use crate::config::paths::PathBase;
 
 /// Name of the file with the inputs.
 const FILE: &str = "migration.toml";
+/// Name of the script of the migration.
+pub(super) const PLAN: &str = "plan.sh";
+/// Name of the script of the rollback.
+pub(super) const ROLLBACK: &str = "rollback.sh";
 /// Version of the format of that file.
 const VERSION: u32 = 1;
 /// Options that only `kr migrate prepare` can change, because the files of the nodes depend on them.
@@ -126,9 +130,10 @@ impl FolderArg {
         context: &mut Context,
     ) -> Result<Option<FolderOptions>, CliError> {
         let Some(path) = &self.path else { return Ok(None) };
+        context.migration_folder = Some(path.clone());
         let folder = Folder::open(path)?.ok_or_else(|| {
             CliError::usage(format!("{} is not the folder of a migration: it has no {FILE}", path.display()))
-                .hint("create it with `kr migrate prepare`")
+                .hint("create it with `kr migrate prepare --properties FILES --zookeeper SERVERS`")
         })?;
         if let Some(name) = OF_NODE_FILES.iter().find(|name| !self.typed.get(name).is_empty()) {
             let message = format!("--{name} cannot be used with a folder, which has the files of the nodes");
@@ -292,7 +297,7 @@ impl Folder {
         };
         if self.absolute(context) != self.stored.directory {
             let evidence = format!("uses the files in {}", self.stored.directory.display());
-            outdated.push(Symptom::of("plan.sh", evidence).with_fix("run `kr migrate prepare` again"));
+            outdated.push(Symptom::of(PLAN, evidence).with_fix("run `kr migrate prepare` again"));
         }
         outdated.extend(self.unmerged_files());
         Ok(OpenFolder { folder: self.clone(), files, sources, outdated })
