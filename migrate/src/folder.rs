@@ -36,6 +36,20 @@ impl Files {
         let files = self.files.iter();
         files.map(|file| PhaseFile { stage: file.stage, properties: file.properties.clone() }).collect()
     }
+
+    /// Returns the settings that the operator must add, and that are not in the written files yet.
+    pub fn unfinished(&self, written: &[PhaseFile]) -> Vec<Symptom> {
+        let mut found = Vec::new();
+        for file in &self.files {
+            let is_same =
+                |other: &&PhaseFile| other.stage == file.stage && other.properties.node_id() == Some(file.id);
+            let edited = written.iter().find(is_same).map_or(&file.properties, |other| &other.properties);
+            found.extend(
+                file.unfinished(edited).map(|setting| Symptom::of(&edited.name, format!("needs {setting}"))),
+            );
+        }
+        found
+    }
 }
 
 /// Returns the settings for these phases, in the order of the phases.

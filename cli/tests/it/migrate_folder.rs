@@ -77,6 +77,10 @@ impl Team {
             .expect("the file can be written");
     }
 
+    fn append_to_brokers(&self, text: &str) {
+        (1..=2).for_each(|id| self.append(&format!("brokers/{id}/server.properties"), text));
+    }
+
     /// Installs the file of a phase on a broker, as the script does.
     fn install(&self, phase: &str, id: i32) {
         let (from, to) =
@@ -300,4 +304,39 @@ fn script_judges_the_cluster_with_its_folder() {
         String::from_utf8(shell.output().expect("there is a shell").stdout).expect("the output is text");
     let start = format!("migrate check {} ", team.path("m").display());
     assert!(calls.contains(&start) && !calls.contains("--properties"), "{calls}");
+}
+
+#[test]
+fn scram_in_a_jaas_file_is_ready_only_when_the_file_was_read() {
+    let team = Team::new();
+    team.append_to_brokers(
+        "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT\nsasl.enabled.mechanisms=SCRAM-SHA-512\n\
+        sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512\nsuper.users=User:one;User:two\n\
+        authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n",
+    );
+    let ran = team.run(PREPARE);
+    assert!(ran.code == 3 && ran.stdout.contains("S12    blocker"), "{}", ran.page());
+    for user in ["one", "two"] {
+        team.append(
+            user,
+            &format!("KafkaServer {{ a.ScramLoginModule required username={user} password=p; }};"),
+        );
+    }
+    let ran = team.run("prepare m --zk-jaas one --jaas 2=two");
+    assert_eq!((ran.code, team.run_in("brokers", "check ../m").code), (0, 0), "{}", ran.page());
+    assert!(team.read("m/G-final/controller-7.properties").contains(r#"user_one="p" user_two="p";"#));
+    let broker = team.read("m/F-dual-write/broker-2.properties");
+    assert!(
+        broker.contains(r#"PlainLoginModule required username="two""#)
+            && !broker.contains("ScramLoginModule")
+    );
+}
+
+#[test]
+fn advised_commands_name_the_folder() {
+    let team = Team::prepared();
+    assert!(team.run("status m").stdout.contains("`sh m/plan.sh controllers`"));
+    team.append_to_brokers(CHANGED);
+    let page = team.run("check m").page();
+    assert!(page.contains("`kr migrate prepare m`") && !page.contains("prepare`"), "{page}");
 }

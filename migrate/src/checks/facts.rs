@@ -5,6 +5,7 @@ use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
 use super::{Input, Waiver};
+use crate::config::JaasFiles;
 use crate::convert::Settings;
 use crate::model::Model;
 use crate::source::certificates::Certificate;
@@ -44,6 +45,10 @@ pub struct Facts<'a> {
     pub release: Option<Release>,
     /// Differences between the folder of the migration and its inputs.
     pub outdated: &'a [Symptom],
+    /// Settings that the generated files still need from the operator.
+    pub unfinished: &'a [Symptom],
+    /// JAAS files of the brokers.
+    pub jaas: &'a JaasFiles,
     /// True if the question is whether the migration can be finalized now.
     pub is_finalizing: bool,
     /// Waivers that are in effect.
@@ -72,6 +77,8 @@ impl<'a> Facts<'a> {
             certificates: &[],
             release: None,
             outdated: &[],
+            unfinished: &[],
+            jaas: JaasFiles::NONE,
             is_finalizing: false,
             waivers: &[],
             settings,
@@ -104,6 +111,13 @@ impl<'a> Facts<'a> {
             Input::Texts => !self.texts.is_empty(),
             Input::Certificates => !self.certificates.is_empty(),
         }
+    }
+
+    /// Runs a check on files that include the logins of the JAAS files.
+    pub(super) fn with_logins(&self, judge: fn(&Facts<'_>) -> Vec<Symptom>) -> Vec<Symptom> {
+        let complete: Vec<Properties> =
+            self.properties.iter().map(|node| self.jaas.with_logins(node)).collect();
+        judge(&Facts { properties: &complete, ..*self })
     }
 
     /// Files of planned controllers.

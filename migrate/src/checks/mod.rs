@@ -15,6 +15,7 @@ mod facts;
 mod identities;
 mod input;
 mod layout;
+mod logins;
 mod mark;
 mod operations;
 mod plugins;
@@ -37,6 +38,7 @@ pub use disks::TEMPORARY_LOG;
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
+pub use logins::MISSING_LOGIN;
 pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use restarts::STOPPED_BY_RESTART;
 pub use verdict::{Skipped, Verdict, version_in_use};
@@ -73,6 +75,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         security::CHECKS,
         identities::CHECKS,
         rights::CHECKS,
+        logins::CHECKS,
         plugins::CHECKS,
         ensemble::CHECKS,
         operations::CHECKS,

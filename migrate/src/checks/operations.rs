@@ -188,6 +188,18 @@ pub(super) const CHECKS: &[Check] = &[
         },
     },
     Check {
+        id: "O14",
+        severity: Severity::Error,
+        title: "settings that cannot be derived from the inputs",
+        fix: "add them to all generated files of the node, or give the node a file of its own in --properties",
+        rule: Rule {
+            step: Step::Controllers,
+            needs: &[Input::Properties],
+            reference: "kr migrate prepare",
+            judge: |facts| facts.unfinished.to_vec(),
+        },
+    },
+    Check {
         id: "C13",
         severity: Severity::Warning,
         title: "configurations that ZooKeeper cannot store: dual write stops at them",

@@ -18,8 +18,8 @@ use crate::timeline::Step::Controllers;
 use Severity::{Blocker, Error, Warning};
 
 const NEEDS: &[Input] = &[Input::ControllerProperties];
-const DECLARE: &str = "make the node's keystore or login readable here, or add kr.node.principal=User:NAME to the \
-    node's file; then generate the files again";
+const DECLARE: &str = "specify the JAAS file with --jaas, make the keystore readable here, or add \
+    kr.node.principal=User:NAME to the node's file; then generate the files again";
 const MAP: &str = "add a rule for it to ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or end the rules \
     with DEFAULT";
 
@@ -33,7 +33,7 @@ pub(super) const CHECKS: &[Check] = &[
             step: Controllers,
             needs: NEEDS,
             reference: "StandardAuthorizer",
-            judge: on_controllers,
+            judge: |facts| facts.with_logins(on_controllers),
         },
     },
     Check {
@@ -41,7 +41,12 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Blocker,
         title: "controllers lack rights on the brokers: their requests are rejected",
         fix: "allow the controllers' principal ClusterAction with an ACL, or add it to the brokers' super.users",
-        rule: Rule { step: Controllers, needs: NEEDS, reference: "AclAuthorizer", judge: on_brokers },
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "AclAuthorizer",
+            judge: |facts| facts.with_logins(on_brokers),
+        },
     },
     Check {
         id: "S06",
@@ -52,7 +57,7 @@ pub(super) const CHECKS: &[Check] = &[
             step: Controllers,
             needs: &[Input::Properties],
             reference: "StandardAuthorizer",
-            judge: different_rights,
+            judge: |facts| facts.with_logins(different_rights),
         },
     },
     Check {

@@ -12,6 +12,7 @@ use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, list
 
 use super::draft::Draft;
 use super::effective::is_listener_setting;
+use super::jaas_files::write_login;
 
 /// Candidate names for the listener. The first that no broker uses is chosen.
 const NAMES: [&str; 2] = ["CONTROLLER", "KRAFT_CONTROLLER"];
@@ -83,9 +84,10 @@ impl Channel {
         match Login::of(&node).filter(|_| replaces_scram) {
             Some(login) => login.write_plain(draft, &key, peers),
             None if draft.get(&key).is_some() && !replaces_scram => {}
-            None => draft.require(format!(
-                "{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"
-            )),
+            None => draft.require(
+                None,
+                format!("{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"),
+            ),
         }
     }
 }
@@ -184,17 +186,20 @@ impl Login {
             // The files behind the placeholders of a peer are on the peer's machine.
             let other_password = if peer.written.1 == password { peer.written.1 } else { peer.resolved.1 };
             if has_placeholder(&other_password) {
-                draft.require(format!(
-                    "the password of {} in {key}, unless its placeholder works here",
-                    peer.resolved.0
-                ));
+                draft.require(
+                    Some(key),
+                    format!(
+                        "the password of {} in {key}, unless its placeholder works here",
+                        peer.resolved.0
+                    ),
+                );
             }
             accepted.insert(peer.resolved.0, other_password);
         }
         let own = [("username".to_owned(), user), ("password".to_owned(), password)];
         let accepted = accepted.into_iter().map(|(user, password)| (format!("user_{user}"), password));
         let options: Vec<(String, String)> = own.into_iter().chain(accepted).collect();
-        draft.set(key, &jaas::write(PLAIN_MODULE, &options), NO_SCRAM);
+        draft.set(key, &write_login(PLAIN_MODULE, &options), NO_SCRAM);
     }
 }
 
@@ -210,7 +215,7 @@ mod tests {
         let changes = draft.changes.into_iter().skip(2);
         (
             changes.map(|change| format!("{}={}", change.key, change.after.unwrap_or_default())).collect(),
-            draft.missing,
+            draft.missing.into_iter().map(|setting| setting.description).collect(),
         )
     }
 

@@ -79,7 +79,10 @@ pub(super) fn require_own_identity(draft: &mut Draft, brokers: &[&Properties], h
         let copied = brokers[0].listener_setting(listener, key);
         let is_copied = copied.is_some() && draft.properties.listener_setting(listener, key) == copied;
         if is_copied && brokers.iter().any(|broker| broker.listener_setting(listener, key) != copied) {
-            draft.require(format!("{key} for the host {host}, in place of that of {}", brokers[0].name));
+            draft.require(
+                Some(key),
+                format!("{key} for the host {host}, in place of that of {}", brokers[0].name),
+            );
         }
     }
     // The principal of one broker is not that of the controller.
@@ -137,6 +140,7 @@ fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Clust
         // Images convert these variables only for nodes that advertise a TLS listener.
         if broker.get("ssl.keystore.filename").is_some() {
             draft.require(
+                Some("ssl.keystore.location"),
                 "the locations and passwords of the stores, instead of KAFKA_SSL_*_FILENAME".to_owned(),
             );
         }

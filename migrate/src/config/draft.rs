@@ -17,6 +17,14 @@ pub struct Change {
     pub why: &'static str,
 }
 
+/// Setting that the operator must add.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct MissingSetting {
+    /// End of the keys whose change in the generated file supplies it; `None` if a check of its own reports it.
+    pub(super) key: Option<String>,
+    pub(super) description: String,
+}
+
 /// Key prefixes, each with the related keys after which a new key is inserted, in order of preference.
 const RELATED: [(&str, &[&str]); 7] = [
     ("super.users", &["authorizer.class.name"]),
@@ -34,7 +42,7 @@ pub(super) struct Draft {
     pub(super) properties: Properties,
     pub(super) changes: Vec<Change>,
     /// Settings that the operator must add.
-    pub(super) missing: Vec<String>,
+    pub(super) missing: Vec<MissingSetting>,
 }
 
 impl Draft {
@@ -103,7 +111,8 @@ impl Draft {
     }
 
     /// Records a setting that cannot be derived from the input.
-    pub(super) fn require(&mut self, setting: String) {
+    pub(super) fn require(&mut self, key: Option<&str>, description: String) {
+        let setting = MissingSetting { key: key.map(str::to_owned), description };
         if !self.missing.contains(&setting) {
             self.missing.push(setting);
         }

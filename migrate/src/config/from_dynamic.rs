@@ -31,7 +31,10 @@ pub(super) fn copy(draft: &mut Draft, dynamic: &DynamicConfig) {
             continue;
         }
         if encrypted.contains(&key) || lacks_password(key) {
-            draft.require(format!("{key} from the dynamic config, or specify --password-encoder-secret"));
+            draft.require(
+                Some(key),
+                format!("{key} from the dynamic config, or specify --password-encoder-secret"),
+            );
         } else if is_listener_setting(key) || keys::is_provider_setting(key) {
             draft.set(key, value.trim(), AT_START);
         } else if rejected.iter().any(|violation| violation.key == key) {

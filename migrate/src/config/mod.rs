@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
 use kr_collections::OrderBy as _;
-use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix};
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix, login_key};
 use schemars::JsonSchema;
 use serde::Serialize;
 use similar::TextDiff;
@@ -29,6 +29,7 @@ mod controller;
 mod draft;
 pub mod effective;
 mod from_dynamic;
+mod jaas_files;
 pub(crate) mod kerberos_rules;
 pub mod principal;
 mod quorum;
@@ -38,8 +39,11 @@ pub(crate) use addresses::normalized as normalized_host;
 pub use addresses::{Collision, collision};
 use channel::Channel;
 pub use draft::Change;
-use draft::Draft;
+use draft::{Draft, MissingSetting};
 use effective::{DynamicConfig, broker_id, encoder_secrets};
+pub use jaas_files::JaasFiles;
+pub(crate) use jaas_files::missing_login;
+use principal::NodeListener;
 pub use quorum::{ParseVoterError, Voter, list};
 
 /// Setting that enables the migration.
@@ -49,6 +53,7 @@ pub(crate) const ACL_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer
 /// Kafka's authorizer in KRaft.
 pub(crate) const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
+const FROM_JAAS_FILE: &str = "login from the broker's JAAS file";
 /// Lines around a change in a diff.
 const CONTEXT_LINES: usize = 2;
 
@@ -115,6 +120,8 @@ pub struct ConfigOptions<'a> {
     pub model: Option<&'a Model>,
     /// `password.encoder.secret`, if the brokers' files do not show it.
     pub password_secret: Option<Secret>,
+    /// JAAS files of the brokers.
+    pub jaas: JaasFiles,
 }
 
 /// A node's settings for a phase.
@@ -134,10 +141,23 @@ pub struct File {
     pub diff: String,
     /// The settings.
     pub properties: Properties,
-    missing: Vec<String>,
+    missing: Vec<MissingSetting>,
 }
 
 impl File {
+    /// Describes the settings that the operator has yet to add to an edited version of this file.
+    pub fn unfinished<'a>(&'a self, edited: &'a Properties) -> impl Iterator<Item = &'a str> {
+        let is_edited = move |end: &str| {
+            let mut keys = edited.entries().map(|(key, _)| key).filter(|key| key.ends_with(end));
+            keys.any(|key| edited.written(key) != self.properties.written(key))
+        };
+        let open = self
+            .missing
+            .iter()
+            .filter(move |setting| setting.key.as_deref().is_some_and(|key| !is_edited(key)));
+        open.map(|setting| setting.description.as_str())
+    }
+
     /// Relative path: `C-brokers/broker-1.properties`.
     pub fn path(&self) -> String {
         path(self.stage, self.is_controller, self.id)
@@ -241,6 +261,11 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         .map(|(id, broker)| {
             let mut draft = Draft::of(broker);
             from_dynamic::copy(&mut draft, &dynamic(Some(*id)));
+            if let Some((key, login)) =
+                options.jaas.setting(&draft.properties, Some(*id), NodeListener::InterBroker)
+            {
+                draft.set(&key, &login, FROM_JAAS_FILE);
+            }
             draft
         })
         .collect();
@@ -286,13 +311,29 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         files.push(finish(Stage::Finalize, true, id, before, controller::finalized(before), mask));
         files.push(first);
     }
-    for ((id, broker), draft) in brokers.iter().zip(migrating) {
+    for ((id, broker), mut draft) in brokers.iter().zip(migrating) {
+        leave_logins_in_jaas_file(&mut draft, *id, &options.jaas);
         files.extend(of_broker(broker, draft, *id, &cluster, mask));
     }
     files.order_by_key(|file| (file.stage, file.id));
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
     Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })
+}
+
+/// Removes the copied logins that a broker finds in its JAAS file anyway. The file that was read may be that of another
+/// broker, with another Kerberos principal.
+fn leave_logins_in_jaas_file(draft: &mut Draft, id: i32, jaas: &JaasFiles) {
+    if draft.changes.iter().all(|change| change.why != FROM_JAAS_FILE) {
+        return;
+    }
+    for listener in [NodeListener::InterBroker, NodeListener::Controller] {
+        let (name, mechanism) = listener.on(&draft.properties);
+        let key = login_key(name, mechanism);
+        if jaas.login(Some(id), name, mechanism).as_deref() == draft.get(&key) {
+            draft.remove(&key, FROM_JAAS_FILE);
+        }
+    }
 }
 
 /// Returns the id, the source file and the settings of each controller, without the controller listener.
@@ -319,7 +360,7 @@ fn controllers<'a>(
         };
         // Controllers only need the dynamic settings of the inter-broker listener.
         let prefix = listener_prefix(brokers[at].inter_broker_listener());
-        draft.missing.retain(|setting| setting.starts_with(&prefix));
+        draft.missing.retain(|setting| setting.description.starts_with(&prefix));
         if neighbor.is_none() {
             controller::require_own_identity(&mut draft, &brokers, &voter.host);
         }
@@ -373,7 +414,7 @@ fn missing(files: &[File]) -> Vec<String> {
     let mut nodes: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for file in files {
         for setting in &file.missing {
-            nodes.entry(setting).or_default().push(file.name());
+            nodes.entry(&setting.description).or_default().push(file.name());
         }
     }
     nodes.into_iter().map(|(setting, names)| format!("{setting} ({})", names.join(", "))).collect()

@@ -1,7 +1,7 @@
 //! The principal that a node has on a listener of another node (Kafka: `DefaultKafkaPrincipalBuilder`).
 //!
 //! The client's file has the login or the keystore. The server's file decides whether a certificate is requested, and
-//! how its name is mapped. JAAS files and plugins are not read: [`DECLARED_PRINCIPAL`] takes their place.
+//! how its name is mapped. Plugins are not run: [`DECLARED_PRINCIPAL`] takes their place.
 
 use std::cell::OnceCell;
 
@@ -159,8 +159,10 @@ impl<'a> NodeClient<'a> {
     fn login_name(&self) -> Result<String, String> {
         let (listener, mechanism) = self.listener.on(self.node);
         let key = login_key(listener, mechanism);
-        let text =
-            self.node.get(&key).ok_or_else(|| format!("it has no {key}, and JAAS files are not read"))?;
+        let text = self
+            .node
+            .get(&key)
+            .ok_or_else(|| format!("it has no {key}, and none of the JAAS files has that login"))?;
         let unknown = || format!("{key} does not show the user");
         let login = jaas::parse(text).map_err(|_| unknown())?;
         let has_handler = |kind: &str| {

@@ -160,7 +160,7 @@ pub(super) fn grant(controllers: &mut [&mut Draft], brokers: &mut [Draft], model
         for client in &clients {
             match client.principal_on(server) {
                 Principal::Known(name) => add_super_user(draft, &name, ON_CONTROLLERS),
-                Principal::Unknown(_) => draft.require(format!(
+                Principal::Unknown(_) => draft.require(None, format!(
                     "the principals of all nodes to {SUPER_USERS}, or give each node's file a {DECLARED_PRINCIPAL}"
                 )),
                 Principal::Unmapped(_) => {}

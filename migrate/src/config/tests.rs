@@ -216,6 +216,10 @@ fn each_node_keeps_its_own_keystore_and_login() {
     let expected =
         "ssl.keystore.location for the host other, in place of that of b1 (controller-3002.properties)";
     assert_eq!(files.missing, [expected]);
+    let mut written = files.phase_files();
+    assert_eq!(files.unfinished(&written).len(), 1);
+    written.iter_mut().for_each(|file| file.properties.set("ssl.keystore.location", "/own", None));
+    assert_eq!(files.unfinished(&written), []);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use jiff::Timestamp;
 use kr_kafka::properties::Properties;
 use kr_migrate::checks::{self, Facts, TEMPORARY_LOG, Verdict};
-use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
+use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, JaasFiles, Stage, Voter, files};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::link_old_folders;
@@ -74,6 +74,7 @@ impl ControllerLayoutArgs {
         settings: &Settings,
         controllers: Vec<Voter>,
         model: Option<&'a Model>,
+        jaas: JaasFiles,
     ) -> ConfigOptions<'a> {
         ConfigOptions {
             controllers,
@@ -81,6 +82,7 @@ impl ControllerLayoutArgs {
             version: target.name().to_owned(),
             model,
             password_secret: settings.password_secret.clone(),
+            jaas,
         }
     }
 }
@@ -189,7 +191,9 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let mask = Mask::default();
     let settings = args.target.settings(&args.source, context)?;
-    let options = args.layout.options(&args.target, &settings, args.layout.voters.clone(), model.as_ref());
+    let jaas = args.properties.jaas_files(args.source.zookeeper.zk_jaas.as_deref())?;
+    let options =
+        args.layout.options(&args.target, &settings, args.layout.voters.clone(), model.as_ref(), jaas);
     let made = create_files(&args.properties.read(context)?, &options, &mask)?;
     if let Some(directory) = &args.out {
         write_files(directory, &made)?;
@@ -204,7 +208,8 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("warning: add manually {missing}"));
     }
     let zookeeper = source.as_ref().map(|source| &source.tree).zip(model.as_ref());
-    let facts = Facts { zookeeper, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
+    let facts =
+        Facts { zookeeper, jaas: &options.jaas, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
     problems_in(&made, &facts).iter().for_each(|problem| context.warn(&format!("warning: {problem}")));
     if model.is_none() {
         context.note(

@@ -7,7 +7,7 @@ use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
 use kr_migrate::checks::{self, Check, Facts, Verdict, Waiver};
 use kr_migrate::config::effective::encoder_secrets;
-use kr_migrate::config::{ConfigOptions, Files, Stage, files};
+use kr_migrate::config::{ConfigOptions, Files, JaasFiles, Stage, files};
 use kr_migrate::convert::Settings;
 use kr_migrate::folder::{
     brokers_without_files, changed_by_cluster, fingerprints, has_begun, is_before_migration, of_stages,
@@ -64,6 +64,8 @@ pub(super) struct Inputs {
     pub(super) settings: Settings,
     /// Files of the nodes. With a folder, those of the brokers before the migration and those of the controllers.
     pub(super) properties: Vec<Properties>,
+    /// JAAS files of the brokers.
+    pub(super) jaas: JaasFiles,
     /// Data of ZooKeeper.
     pub(super) zookeeper: Option<ZooKeeperData>,
     /// Metadata log of the controllers.
@@ -206,6 +208,7 @@ impl InputArgs {
         Ok(Inputs {
             settings,
             properties,
+            jaas: self.properties.jaas_files(self.source.zookeeper.zk_jaas.as_deref())?,
             folder: self.open_folder.clone(),
             is_sample: self.uses_embedded_sample
                 || self.open_folder.as_ref().is_some_and(|open| open.folder.stored.is_sample),
@@ -247,6 +250,7 @@ impl Inputs {
             metadata_log: self.log.as_ref(),
             properties: &self.properties,
             nodes: &self.nodes,
+            jaas: &self.jaas,
             waivers: &self.waivers,
             is_finalizing: self.is_finalizing,
             ..self.evidence.facts(&self.settings, Timestamp::now().as_millisecond())
@@ -262,18 +266,20 @@ impl Inputs {
     /// ones, or those with proposed controllers.
     pub(super) fn verdict_of(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {
         if let Some(open) = &self.folder {
-            let facts = Facts { outdated: &self.outdated(open), ..self.facts() };
+            let now = self.derive(&open.sources, &open.folder.stored.options);
+            let unfinished = &now.as_ref().map(|now| now.unfinished(&open.files)).unwrap_or_default();
+            let facts = Facts { outdated: &self.outdated(open, now.as_ref()), unfinished, ..self.facts() };
             return Verdict::of_phases(&facts, &open.files, checks);
         }
-        let derived = match derived {
-            Some(files) => Some(files.phase_files()),
-            None => self.derive(&self.properties, &OptionValues::default()).map(|files| files.phase_files()),
-        };
-        match derived {
+        match derived.cloned().or_else(|| self.derive(&self.properties, &OptionValues::default())) {
             // The sample takes no further inputs, so its skipped checks are shown like those of a folder.
             Some(files) => Verdict {
                 has_all_phases: self.is_sample,
-                ..Verdict::with_derived(&self.facts(), &files, checks)
+                ..Verdict::with_derived(
+                    &Facts { unfinished: &files.unfinished(&[]), ..self.facts() },
+                    &files.phase_files(),
+                    checks,
+                )
             },
             None => Verdict::of_checks(&self.facts(), checks.iter().copied()),
         }
@@ -307,18 +313,18 @@ impl Inputs {
             version: self.version.clone(),
             model: self.model(),
             password_secret: self.settings.password_secret.clone(),
+            jaas: self.jaas.clone(),
         };
         files(sources, &options, &Mask::default()).ok()
     }
 
     /// Returns the reasons why the folder is out of date, including those that the cluster shows.
-    fn outdated(&self, open: &OpenFolder) -> Vec<Symptom> {
+    fn outdated(&self, open: &OpenFolder, now: Option<&Files>) -> Vec<Symptom> {
         let (stored, mut found) = (&open.folder.stored, open.outdated.clone());
         let Some(model) = self.model() else { return found };
         found.extend(brokers_without_files(model, &open.files));
         if is_before_migration(model) && fingerprints(&open.sources) == stored.sources {
-            let now = self.derive(&open.sources, &stored.options);
-            found.extend(now.and_then(|now| changed_by_cluster(&now, &stored.files)));
+            found.extend(now.and_then(|now| changed_by_cluster(now, &stored.files)));
         }
         found
     }

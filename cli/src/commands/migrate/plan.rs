@@ -82,7 +82,13 @@ impl<'a> Planner<'a> {
         context: &mut Context,
     ) -> Result<Self, CliError> {
         let voters = args.controllers(&input_args.metadata, context).await?;
-        let options = args.layout.options(&input_args.target, &inputs.settings, voters, inputs.model());
+        let options = args.layout.options(
+            &input_args.target,
+            &inputs.settings,
+            voters,
+            inputs.model(),
+            inputs.jaas.clone(),
+        );
         let mut files = create_files(&inputs.properties, &options, &Mask::default())?;
         args.adopt_written(&mut files)?;
         let planner = Self::new(input_args, args, files, context);
@@ -99,6 +105,7 @@ impl<'a> Planner<'a> {
         let InputArgs { source, target, metadata, evidence, waivers, .. } = input_args;
         let mut check_options = evidence.words();
         check_options.extend(target.words());
+        check_options.extend(input_args.properties.jaas_words());
         let access = Access {
             waivers: waivers.as_ref().map(|path| path.display().to_string()),
             check_options,

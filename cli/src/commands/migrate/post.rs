@@ -29,7 +29,7 @@ const EXAMPLES: &str = "Examples:
 
 /// Arguments of `kr migrate post`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("jaas", |arg| arg.hide(true)))]
 pub struct PostArgs {
     #[command(flatten)]
     folder: FolderArg,
@@ -81,6 +81,9 @@ published!(CleanupStep, "migrate post");
 
 /// Runs `kr migrate post`.
 pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if args.properties.jaas_words().next().is_some() {
+        return Err(CliError::usage("--jaas does not apply after the migration"));
+    }
     let settings = Settings::default();
     let properties = [args.properties.read(context)?, args.final_files.clone()].concat();
     let evidence = Evidence::gather(&args.evidence, context).await?;

@@ -156,7 +156,6 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
     if files.is_proposed {
         context.note("note: the controllers are a proposal; use others with --voters");
     }
-    files.missing.iter().for_each(|missing| context.warn(&format!("warning: add manually {missing}")));
     folder.stored.options = values;
     // Later runs must not propose other controllers.
     folder.stored.options.set("voters", files.is_proposed.then(|| config::list(&files.voters)).as_deref());
@@ -288,7 +287,8 @@ fn node_files(
 ) -> Result<(Files, bool), CliError> {
     let InputArgs { source, target, properties, .. } = &options.inputs;
     let settings = target.settings(source, context)?;
-    let config = options.layout.options(target, &settings, options.layout.voters.clone(), model);
+    let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
+    let config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
     let (sources, is_prepared) = (properties.read(context), folder.node_files().next().is_some());
     // After the clean-up, only the absence of brokers shows that ZooKeeper is no longer used.
     let is_abandoned = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use kr_client::options::Secret;
 use kr_collections::CollectMap as _;
 use kr_kafka::properties::Properties;
+use kr_migrate::config::JaasFiles;
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
 use kr_text::settings_file::SettingsFile;
@@ -22,6 +24,9 @@ pub struct PropertiesArgs {
     /// KAFKA_* variables, or patterns such as 'nodes/*'
     #[arg(long = "properties", value_name = "FILES", num_args = 1.., help_heading = "Input")]
     node_files: Vec<String>,
+    /// JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    #[arg(long, value_name = "FILE", help_heading = "Input")]
+    jaas: Vec<String>,
 }
 
 impl PropertiesArgs {
@@ -31,6 +36,39 @@ impl PropertiesArgs {
     pub fn read(&self, context: &Context) -> Result<Vec<Properties>, CliError> {
         read_nodes(&self.node_files, context)
     }
+
+    /// Reads the JAAS files of the brokers.
+    ///
+    /// Returns an error if a file of `--jaas` cannot be read, or if a broker has two.
+    pub(super) fn jaas_files(&self, zk_jaas: Option<&Path>) -> Result<JaasFiles, CliError> {
+        let mut files = JaasFiles::default();
+        for (id, path) in self.jaas.iter().map(|value| split_node_id(value)) {
+            let path = Path::new(path);
+            let text = kr_text::file::read(path).map_err(|error| unreadable(ReadError::at(path)(error)))?;
+            let earlier = match id {
+                Some(id) => files.by_node.insert(id, Secret::new(text)),
+                None => files.shared.replace(Secret::new(text)),
+            };
+            if earlier.is_some() {
+                let error = CliError::usage("--jaas names two files for the same broker");
+                return Err(error.hint("name the broker of each file: --jaas ID=FILE"));
+            }
+        }
+        // The file of --zk-jaas may be a pipe, or exist only on the machine that runs the script.
+        let fallback = zk_jaas.filter(|path| path.is_file()).and_then(|path| kr_text::file::read(path).ok());
+        Ok(JaasFiles { shared: files.shared.or(fallback.map(Secret::new)), ..files })
+    }
+
+    /// Returns `--jaas` as words of a command line.
+    pub(super) fn jaas_words(&self) -> impl Iterator<Item = String> {
+        self.jaas.iter().map(|value| format!("--jaas={value}"))
+    }
+}
+
+/// Splits `ID=FILE`, in which the id is optional.
+pub(super) fn split_node_id(value: &str) -> (Option<i32>, &str) {
+    let split = value.split_once('=').and_then(|(id, path)| Some((Some(id.parse().ok()?), path)));
+    split.unwrap_or((None, value))
 }
 
 /// Like [`PropertiesArgs::read`], for these names and patterns.

@@ -168,7 +168,8 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
     };
     let (voters, mask) = (options.controllers(&args.metadata, context).await?, Mask::default());
     let settings = args.target.settings(&args.source, context)?;
-    let config = options.layout.options(&args.target, &settings, voters, model.as_ref());
+    let jaas = args.properties.jaas_files(args.source.zookeeper.zk_jaas.as_deref())?;
+    let config = options.layout.options(&args.target, &settings, voters, model.as_ref(), jaas);
     let mut files = create_files(&args.properties.read(context)?, &config, &mask)?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(

@@ -39,7 +39,7 @@ pub struct ZooKeeperArgs {
     zk_config: Option<PathBuf>,
     /// Use the Client section of this broker's JAAS file: a password or Kerberos
     #[arg(long, value_name = "FILE")]
-    zk_jaas: Option<PathBuf>,
+    pub(super) zk_jaas: Option<PathBuf>,
     /// Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     #[arg(long, value_name = "SCHEME:REFERENCE")]
     pub(super) zk_auth: Vec<String>,
@@ -174,7 +174,8 @@ fn login(path: &Path, environment: &Environment) -> Result<Login, CliError> {
         value.ok_or_else(|| failed(format!("section \"{name}\" has no {option}")))
     };
     match entry.module.as_str() {
-        "DigestLoginModule" => Ok(Login::Digest(DigestLogin {
+        // ZooKeeper's client takes the user and the password from any module that provides them.
+        "DigestLoginModule" | "PlainLoginModule" | "ScramLoginModule" => Ok(Login::Digest(DigestLogin {
             username: option("username")?,
             password: Secret::new(option("password")?),
         })),
@@ -303,5 +304,18 @@ impl ReadProgress {
         if let Some(bar) = self.bar {
             bar.finish_and_clear();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_login_module_provides_the_password_for_zookeeper() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "Client { a.PlainLoginModule required username=kafka password=p; };").unwrap();
+        let found = login(file.path(), &Environment::of(kr_text::env_file::Variables::new()));
+        assert!(matches!(found, Ok(Login::Digest(login)) if login.username == "kafka"));
     }
 }

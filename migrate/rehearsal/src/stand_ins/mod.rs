@@ -150,6 +150,7 @@ impl StandIns {
             version: original.version.to_owned(),
             model: Some(&model),
             password_secret: original.password_secret.cloned(),
+            ..ConfigOptions::default()
         };
         let phase_files =
             files(&given, &options, &Mask::default()).map_err(|error| Error::Files(error.to_string()))?;

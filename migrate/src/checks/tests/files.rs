@@ -84,6 +84,7 @@ pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("S10", "listener.name.a.principal.builder.class=com.x.P", ""),
     ("S10", "listener.name.a.plain.sasl.server.callback.handler.class=com.x.H", ""),
     ("S10", "listener.name.a.plain.sasl.jaas.config=com.x.Ldap required password=secret-in-a-file;", ""),
+    ("S12", "", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:SASL_PLAINTEXT"),
     ("O08", "zookeeper.session.timeout.ms=30000", ""),
 ];
 

@@ -44,6 +44,7 @@ struct World {
     certificates: Vec<Certificate>,
     release: Option<Release>,
     outdated: Vec<Symptom>,
+    unfinished: Vec<Symptom>,
     is_finalizing: bool,
     settings: Settings,
 }
@@ -67,6 +68,7 @@ impl World {
             certificates: vec![others::certificate()],
             release: None,
             outdated: Vec::new(),
+            unfinished: Vec::new(),
             is_finalizing: true,
             settings: Settings::default(),
         }
@@ -93,6 +95,7 @@ impl World {
             certificates: &self.certificates,
             release: self.release,
             outdated: &self.outdated,
+            unfinished: &self.unfinished,
             is_finalizing: self.is_finalizing,
             ..Facts::new(&self.settings, NOW_MS)
         };
@@ -147,7 +150,7 @@ fn every_check_has_a_case() {
 /// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
-    let groups = [("V", 10), ("Q", 18), ("B", 34), ("T", 21), ("C", 18), ("F", 7), ("S", 11), ("O", 13)];
+    let groups = [("V", 10), ("Q", 18), ("B", 34), ("T", 21), ("C", 18), ("F", 7), ("S", 13), ("O", 14)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
     assert_eq!(all().map(|check| check.id.to_owned()).collect::<Vec<_>>(), wanted.collect::<Vec<_>>());

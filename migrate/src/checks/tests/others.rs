@@ -25,6 +25,11 @@ use crate::tree::{Acl, Tree};
 type Case = (&'static str, fn(&mut World));
 
 pub(super) const FAILING: &[Case] = &[
+    ("O14", |world| {
+        world.unfinished = vec![kr_kafka::finding::Symptom::of("c1", "needs ssl.keystore.location")]
+    }),
+    ("S13", |world| use_scram(world, "username=kafka password=secret-in-a-file")),
+    ("S13", |world| use_scram(world, "username=other password=right")),
     ("V01", |world| world.release = Some(Release::new(3, 3, 2))),
     ("V01", |world| world.nodes[0].apis = BTreeMap::from([(1, 15), (4, 7)])),
     ("V01", |world| world.release = Some(Release::new(4, 0, 0))),
@@ -151,10 +156,23 @@ pub(super) const FAILING: &[Case] = &[
 
 /// Checks that find something in every cluster that is about to migrate, and changes that make them pass.
 pub(super) const PASSING: &[Case] = &[
+    ("S13", |world| use_scram(world, "username=kafka password=right")),
     ("O01", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
     ("O09", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
     ("T19", |world| world.tree = Tree::default()),
 ];
+
+/// Gives the broker a login, and ZooKeeper the user `kafka` with the password `right`.
+fn use_scram(world: &mut World, options: &str) {
+    const USER: &str = concat!(
+        r#"{"config":{"SCRAM-SHA-256":"salt=c2FsdA==,stored_key=AA==,iterations=4096,"#,
+        r#"server_key=+SBrTgNWUzLy36KIGyccForeTJNg3w+GKpZRY/FXHZo="}}"#
+    );
+    world.tree = tree(&[("/config/users/kafka", USER)]);
+    let login = format!("ScramLoginModule required {options};");
+    world.files[0].set("sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256", None);
+    world.files[0].set("listener.name.plaintext.scram-sha-256.sasl.jaas.config", &login, None);
+}
 
 pub(super) fn log(epoch: i32, base: i64, records: Vec<MetadataRecord>) -> MetadataLog {
     let end = Offset(base + i64::try_from(records.len()).expect("few"));

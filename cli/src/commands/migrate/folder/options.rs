@@ -13,6 +13,7 @@ use serde::Deserialize;
 use crate::args::GlobalArgs;
 use crate::commands::migrate::config::ControllerLayoutArgs;
 use crate::commands::migrate::inputs::InputArgs;
+use crate::commands::migrate::properties::split_node_id;
 use crate::commands::migrate::runbook::without_controllers;
 use crate::commands::prelude::*;
 use crate::config::paths::PathBase;
@@ -135,6 +136,10 @@ impl OptionValues {
             for value in values {
                 *value = match (name.as_str(), kind) {
                     (REMOTE_DIRECTORY, _) => continue,
+                    ("jaas", _) => match split_node_id(value) {
+                        (Some(id), path) => format!("{id}={}", lasting_path(name, path, base)?),
+                        (None, path) => lasting_path(name, path, base)?,
+                    },
                     (_, "FILE" | "FILES" | "DIR" | "DIRS") => lasting_path(name, value, base)?,
                     _ => without_secret(name, value, base)?,
                 };
@@ -148,8 +153,9 @@ impl OptionValues {
         let [from, to] = [from, to].map(|directory| format!("{}/", directory.display()));
         for (_, values) in self.0.iter_mut().filter(|(name, _)| *name != REMOTE_DIRECTORY && from != "/") {
             for value in values {
-                let scheme = if value.starts_with("file:") { "file:" } else { "" };
-                if let Some(rest) = value[scheme.len()..].strip_prefix(&from) {
+                let path = value.strip_prefix("file:").unwrap_or(split_node_id(value).1);
+                let scheme = &value[..value.len() - path.len()];
+                if let Some(rest) = path.strip_prefix(&from) {
                     *value = format!("{scheme}{to}{rest}");
                 }
             }

@@ -86,6 +86,7 @@ impl RehearseArgs {
             version: self.inputs.target.name().to_owned(),
             model: inputs.model(),
             password_secret: inputs.settings.password_secret.clone(),
+            jaas: inputs.jaas.clone(),
         };
         let verdict = match files(&inputs.properties, &options, &Mask::default()) {
             Ok(files) if inputs.folder.is_none() && !inputs.is_sample => {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use kr_migrate::checks::MISSING_LOGIN;
 use kr_migrate::timeline::Step;
 use kr_rehearsal::migration::{Options, Rehearsal};
 use kr_rehearsal::{Distribution, FIRST_PORT, Isolation, Original};
@@ -20,6 +21,12 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     let inputs = args.inputs.read(context).await?;
     let (dump, model) = inputs.require_zookeeper()?;
     let verdict = args.judge(&inputs, context);
+    // The stand-ins would get a generated login, and succeed where the real nodes fail.
+    if let Some(finding) = verdict.blockers(Step::Kraft).find(|finding| finding.check.id == MISSING_LOGIN) {
+        let message = "cannot rehearse: the nodes have no login for the controller listener";
+        return Err(CliError::new(Kind::Condition, message).hint(finding.fix()));
+    }
+    let files: Vec<_> = inputs.properties.iter().map(|node| inputs.jaas.with_logins(node)).collect();
     let isolation =
         if args.no_namespace { Isolation::Shared("--no-namespace".to_owned()) } else { Isolation::detect() };
     let mut signals =
@@ -34,7 +41,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
         original: Original {
             tree: &dump.tree,
             model,
-            files: &inputs.properties,
+            files: &files,
             voters: &args.voters,
             password_secret: inputs.settings.password_secret.as_ref(),
             version: args.inputs.target.name(),
