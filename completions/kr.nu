@@ -7216,6 +7216,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7225,6 +7226,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
     --out: path               # Write the records to a file that kafka-metadata-shell can read
@@ -7274,6 +7276,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --fs: path                # Log directories of a broker or controller on this machine
@@ -7282,6 +7285,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Copy a built-in sample cluster to DIR/sample, and use it in place of your own
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
@@ -7341,6 +7345,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7350,6 +7355,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
     --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity
@@ -7404,6 +7410,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7413,6 +7420,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
     --kafka: path             # Directory of a Kafka 3.9 distribution: go through the whole migration with it
@@ -7493,6 +7501,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7502,6 +7511,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate controllers fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7557,6 +7567,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7566,6 +7577,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate brokers fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7621,6 +7633,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7630,6 +7643,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate dual-write fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7685,6 +7699,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7694,6 +7709,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate finalize fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7749,6 +7765,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7758,6 +7775,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate clean-up fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7813,6 +7831,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7822,6 +7841,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-hybrid fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7877,6 +7897,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7886,6 +7907,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-handover fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -7941,6 +7963,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -7950,6 +7973,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-zookeeper fail_on" # Close the gate if a finding has at least this severity
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
@@ -8003,6 +8027,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -8012,6 +8037,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -8114,6 +8140,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --output(-o): string@"nu-complete kr migrate post output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8147,6 +8174,7 @@ module completions {
   # Write the server.properties of every node for every phase, and explain each change
   export extern "kr migrate config" [
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
@@ -8208,6 +8236,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --fs: path                # Log directories of a broker or controller on this machine
@@ -8215,6 +8244,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
@@ -8281,6 +8311,7 @@ module completions {
   export extern "kr migrate rollback plan" [
     --from: string@"nu-complete kr migrate rollback plan from" # Last phase that was started [default: detected from ZooKeeper]
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
@@ -8389,6 +8420,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -8397,6 +8429,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
@@ -8452,6 +8485,7 @@ module completions {
     --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -8461,6 +8495,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --dir: path               # Directory for the results of all runs
     --fail-on: string@"nu-complete kr migrate nightly fail_on" # Exit with code 3 if a finding has at least this severity

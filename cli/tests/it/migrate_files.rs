@@ -14,7 +14,7 @@ fn brokers() -> tempfile::TempDir {
     for id in 1..=3 {
         let text = format!(
             "# Broker {id}\nbroker.id={id}\nlisteners=PLAINTEXT://localhost:{}\nzookeeper.connect=zk:2181\n\
-             log.dirs=/data/{id}\npassword.encoder.secret=hidden-in-a-file\nlog.message.format.version=3.0\n",
+             log.dirs=/data/{id}\npassword.encoder.secret=hidden-in-a-file\noffsets.commit.required.acks=-1\n",
             9091 + id
         );
         let own = directory.path().join(format!("b{id}"));

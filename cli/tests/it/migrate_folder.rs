@@ -340,3 +340,99 @@ fn advised_commands_name_the_folder() {
     let page = team.run("check m").page();
     assert!(page.contains("`kr migrate prepare m`") && !page.contains("prepare`"), "{page}");
 }
+
+#[test]
+fn files_that_contradict_zookeeper_are_not_ready() {
+    let team = Team::new();
+    let endpoints = ["PLAINTEXT://127.0.0.1:1", "SSL://127.0.0.1:11"];
+    let acl = json!({"principal": "User:a", "permissionType": "Allow", "operation": "Read", "host": "*"});
+    team.export(&[
+        ("/brokers/ids/1", json!({"version": 5, "endpoints": endpoints, "jmx_port": -1})),
+        ("/kafka-acl/Topic/orders", json!({"version": 1, "acls": [acl]})),
+    ]);
+    let ran = team.run(PREPARE);
+    assert!(
+        ran.code == 3 && ran.stdout.contains(endpoints[1]) && ran.stdout.contains("no authorizer"),
+        "{}",
+        ran.page()
+    );
+}
+
+#[test]
+fn edit_of_one_phase_closes_the_gate() {
+    for file in
+        ["A-zookeeper/broker-1", "C-brokers/broker-1", "F-dual-write/broker-2", "G-final/controller-9"]
+    {
+        let team = Team::prepared();
+        team.append(&format!("m/{file}.properties"), CHANGED);
+        let page = team.run("gate controllers m").stdout;
+        assert!(
+            page.lines().any(|row| row.starts_with("M02") && row.contains("B33")) && page.contains(file),
+            "{page}"
+        );
+        assert_eq!((team.run("prepare m").code, team.run("dry-run m").code), (3, 0));
+    }
+}
+
+#[test]
+fn installed_file_of_any_phase_is_compared_with_the_folder() {
+    let team = Team::prepared();
+    team.append("installed", &team.read("m/F-dual-write/broker-1.properties"));
+    assert_eq!(team.run("check m --installed installed").code, 0);
+    team.append("installed", "super.users=User:new\n");
+    let ran = team.run("check m --installed installed");
+    assert!(ran.code == 3 && ran.stdout.contains("User:new in the installed file"), "{}", ran.page());
+}
+
+#[test]
+fn shared_setting_takes_one_row_that_names_the_input_files() {
+    let team = Team::new();
+    team.append_to_brokers("log.message.format.version=2.8\n");
+    let page = team.run(PREPARE).stdout;
+    assert_eq!(page.matches("log.message.format.version").count(), 1, "{page}");
+    assert!(page.contains("brokers/1/server.properties, 2/server.properties  "), "{page}");
+    for (name, subject) in [("input", "*/server.properties"), ("generated", "?-*/*.properties")] {
+        team.append(
+            name,
+            &format!("[[waiver]]\nid = \"V09\"\nsubject = \"{subject}\"\nreason = \"accepted\"\n"),
+        );
+        assert!(!team.run(&format!("check m --waivers {name}")).stdout.contains("V09"), "{name}");
+    }
+}
+
+#[test]
+fn kafka_2_gets_its_route_and_no_findings_about_generated_files() {
+    let team = Team::new();
+    team.append_to_brokers("authorizer.class.name=kafka.security.auth.SimpleAclAuthorizer\n");
+    let ran = team.run(&format!("{PREPARE} --release 2.8.2"));
+    assert!(ran.code == 3 && ran.stdout.contains("every broker: authorizer.class.name="), "{}", ran.page());
+    assert!(
+        ["V02", "V05", "S10", "B-controllers"].iter().all(|text| !ran.stdout.contains(text)),
+        "{}",
+        ran.page()
+    );
+}
+
+#[test]
+fn confluent_server_gets_its_settings_and_a_warning() {
+    let team = Team::new();
+    team.append_to_brokers("confluent.authorizer.access.rule.providers=ZK_ACL\n");
+    let ran = team.run(&format!("{PREPARE} --release 7.9.2"));
+    assert!(ran.code == 0 && ran.stdout.contains("never run against it"), "{}", ran.page());
+    for (file, provider) in [
+        ("B-controllers/controller-7", "=KRAFT_ACL"),
+        ("C-brokers/broker-1", "=ZK_ACL"),
+        ("F-dual-write/broker-1", "=KRAFT_ACL"),
+    ] {
+        let text = team.read(&format!("m/{file}.properties"));
+        assert!(text.contains(provider) && text.contains("link.metadata.topic.enable=true"), "{text}");
+    }
+    assert_eq!(team.run("check m --release 8.0.0").code, 3);
+}
+
+#[test]
+fn kubernetes_resource_gets_the_way_to_a_check() {
+    let team = Team::new();
+    team.append("kafka.yaml", "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\n");
+    assert!(team.run("check --properties kafka.yaml").stderr.contains("leave out --properties"));
+}

@@ -39,7 +39,11 @@ fn values_of_this_machine_are_not_taken_for_those_of_every_broker() {
     let own = write(directory.path(), "own", "id=1\n");
     let text = format!("{PROVIDERS}broker.id=${{file:{own}:id}}\n");
     let ran = check(&[&write(directory.path(), "b1", &text), &write(directory.path(), "b2", &text)]);
-    assert_eq!(ran.stdout.matches("not checked: broker.id").count(), 2, "{}", ran.page());
+    assert!(
+        ran.stdout.lines().any(|row| row.contains("b1, b2 ") && row.ends_with("not checked: broker.id")),
+        "{}",
+        ran.page()
+    );
 }
 
 #[test]

@@ -2,17 +2,15 @@
 //!
 //! [`crate::config::effective`] computes the settings. This file gives its results their numbers and severities.
 
-use std::collections::BTreeSet;
-
 use kr_kafka::finding::{Severity, Symptom};
-use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys};
 use kr_kafka::secret_keys::is_secret;
 
 use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
-    ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, main_synonym,
-    value_of, violations,
+    ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, value_of,
+    violations,
 };
 use crate::model::DEFAULT_ENTITY;
 use crate::source::names::Lookup;
@@ -73,18 +71,6 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "KafkaConfig, ChannelBuilders",
             judge: invalid_files,
-        },
-    },
-    Check {
-        id: "B33",
-        severity: Error,
-        title: "a broker's files for ZooKeeper mode and for KRaft mode give it different settings",
-        fix: "use the same values in both; change settings before or after the migration",
-        rule: Rule {
-            step: Step::Kraft,
-            needs: &[Input::Properties],
-            reference: "KafkaConfig",
-            judge: changed_files,
         },
     },
     Check {
@@ -332,34 +318,6 @@ fn invalid_files(facts: &Facts<'_>) -> Vec<Symptom> {
                 symptom.at(Error)
             });
         }
-    }
-    found
-}
-
-fn changed_files(facts: &Facts<'_>) -> Vec<Symptom> {
-    let nodes = configured_nodes(facts);
-    let mut found = Vec::new();
-    for later in nodes.iter().filter(|node| node.file.is_kraft() && node.file.node_id().is_some()) {
-        let is_earlier =
-            |node: &&ConfiguredNode<'_>| !node.file.is_kraft() && node.file.node_id() == later.file.node_id();
-        let Some(earlier) = nodes.iter().find(is_earlier).filter(|_| later.file.is_broker()) else {
-            continue;
-        };
-        let (before, after) = (earlier.running(), later.running());
-        let controller: Vec<String> =
-            after.list("controller.listener.names").into_iter().map(listener_prefix).collect();
-        let is_migrated = |key: &&str| {
-            let prefixes = ["controller.", "zookeeper.", "authorizer.zookeeper."].into_iter();
-            ["broker.id", "node.id", "process.roles", PROTOCOL_MAP, "sasl.mechanism.controller.protocol"]
-                .contains(key)
-                || keys::is_removed(key)
-                || prefixes.chain(controller.iter().map(String::as_str)).any(|prefix| key.starts_with(prefix))
-                || *key == "authorizer.class.name" && before.get(key).is_some() == after.get(key).is_some()
-        };
-        let names = before.entries().chain(after.entries()).map(|(key, _)| main_synonym(key));
-        let names: BTreeSet<&str> = names.filter(|key| !is_migrated(key)).collect();
-        let changes = names.into_iter().filter_map(|key| change(key, before, after));
-        found.extend(changes.map(|change| Symptom::of(&later.file.name, change)));
     }
     found
 }

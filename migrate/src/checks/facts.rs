@@ -11,6 +11,7 @@ use crate::model::Model;
 use crate::source::certificates::Certificate;
 use crate::source::disks::Disk;
 use crate::source::kafka::{KafkaNode, Mode};
+use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::names::{Lookup, look_up};
@@ -27,6 +28,14 @@ pub struct Facts<'a> {
     pub metadata_log: Option<&'a MetadataLog>,
     /// The settings of brokers and controllers; empty when none were given.
     pub properties: &'a [Properties],
+    /// True if `properties` are the settings that the brokers reported, because no files were given.
+    pub has_live_properties: bool,
+    /// Input files from which the files of a folder were generated.
+    pub sources: &'a [Properties],
+    /// Copies of the files that are on the machines of the nodes now.
+    pub installed: &'a [Properties],
+    /// True if the brokers were asked, so that each running one should be in `nodes`.
+    pub has_asked_brokers: bool,
     /// The nodes of Kafka that answered.
     pub nodes: &'a [KafkaNode],
     /// Log directories.
@@ -68,6 +77,10 @@ impl<'a> Facts<'a> {
             zookeeper: None,
             metadata_log: None,
             properties: &[],
+            has_live_properties: false,
+            sources: &[],
+            installed: &[],
+            has_asked_brokers: false,
             nodes: &[],
             disks: &[],
             mounts: None,
@@ -113,6 +126,14 @@ impl<'a> Facts<'a> {
         }
     }
 
+    /// Returns true if the metadata log shows that the migration is final, and that all controllers have left it.
+    pub fn is_migration_over(&self) -> bool {
+        let is_over = |log: LogFacts| {
+            log.migration == Some(Migration::Post) && log.controllers.values().all(|has_flag| !has_flag)
+        };
+        self.metadata_log.map(LogFacts::of).is_some_and(is_over)
+    }
+
     /// Runs a check on files that include the logins of the JAAS files.
     pub(super) fn with_logins(&self, judge: fn(&Facts<'_>) -> Vec<Symptom>) -> Vec<Symptom> {
         let complete: Vec<Properties> =
@@ -126,7 +147,7 @@ impl<'a> Facts<'a> {
     }
 
     /// Files of brokers.
-    pub(super) fn broker_files(&self) -> impl Iterator<Item = &'a Properties> + Clone {
+    pub(crate) fn broker_files(&self) -> impl Iterator<Item = &'a Properties> + Clone {
         self.properties.iter().filter(|node| node.is_broker())
     }
 

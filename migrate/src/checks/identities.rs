@@ -72,7 +72,8 @@ pub(super) const CHECKS: &[Check] = &[
         id: "S11",
         severity: Error,
         title: "the Kerberos principal of a controller is for another host: other nodes cannot log in to it",
-        fix: "give the controller a principal and a keytab for its host in controller.quorum.voters",
+        fix: "give the controller a principal and a keytab for its host in controller.quorum.voters; if each \
+            broker has its own JAAS file, use --jaas ID=FILE",
         rule: Rule {
             step: Controllers,
             needs: &[Input::ControllerProperties],

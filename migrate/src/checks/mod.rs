@@ -6,8 +6,10 @@
 use kr_collections::OrderBy as _;
 
 mod check;
+mod compatibility;
 mod configs;
 mod disks;
+mod drift;
 mod effective;
 mod ensemble;
 mod evidence;
@@ -18,15 +20,18 @@ mod layout;
 mod logins;
 mod mark;
 mod operations;
+mod origins;
 mod plugins;
 mod properties;
 mod quorum;
+mod registered_settings;
 mod registrations;
 mod releases;
 mod restarts;
 mod rights;
 mod security;
 mod settings;
+mod software;
 mod topic_configs;
 mod topics;
 mod verdict;
@@ -35,12 +40,15 @@ mod waiver;
 
 pub use check::{Answer, Check, Finding, Rule};
 pub use disks::TEMPORARY_LOG;
+pub(crate) use drift::NOT_COMPARED;
+pub use drift::closes_gate;
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
 pub use logins::MISSING_LOGIN;
 pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use restarts::STOPPED_BY_RESTART;
+pub(crate) use software::Software;
 pub use verdict::{Skipped, Verdict, version_in_use};
 pub use waiver::Waiver;
 
@@ -75,6 +83,8 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         security::CHECKS,
         identities::CHECKS,
         rights::CHECKS,
+        drift::CHECKS,
+        compatibility::CHECKS,
         logins::CHECKS,
         plugins::CHECKS,
         ensemble::CHECKS,

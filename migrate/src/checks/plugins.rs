@@ -9,11 +9,10 @@ use kr_kafka::properties::{has_placeholder, keys};
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::{DynamicConfig, encoder_secrets};
 use crate::config::principal::DEFAULT_BUILDER;
-use crate::config::{ACL_AUTHORIZER, STANDARD_AUTHORIZER};
+use crate::config::{ACL_AUTHORIZER, AUTHORIZER, STANDARD_AUTHORIZER, confluent, kafka2};
 use crate::model::DEFAULT_ENTITY;
 use crate::timeline::Step;
 
-const AUTHORIZER: &str = "authorizer.class.name";
 /// Settings with lists of classes. All other settings that load one end with `.class` or `.class.name`.
 const LISTS: [&str; 5] = [
     "group.consumer.assignors",
@@ -30,6 +29,9 @@ const KNOWN: &[&str] = &[
     ACL_AUTHORIZER,
     DEFAULT_BUILDER,
     STANDARD_AUTHORIZER,
+    // These two have checks of their own.
+    confluent::SERVER_AUTHORIZER,
+    kafka2::SIMPLE_AUTHORIZER,
     "Krb5LoginModule",
     "OAuthBearerLoginModule",
     "PlainLoginModule",
@@ -103,7 +105,10 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
     };
     for node in facts.properties {
         for (key, _) in node.entries().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
-            add(&node.name, key, node.get(key).unwrap_or_default());
+            // A generated controller repeats the classes of its broker.
+            if node.is_broker() || facts.broker_files().all(|broker| broker.get(key) != node.get(key)) {
+                add(&node.name, key, node.get(key).unwrap_or_default());
+            }
         }
     }
     if let Some((_, model)) = facts.zookeeper {

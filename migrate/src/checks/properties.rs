@@ -10,15 +10,15 @@ use kr_kafka::properties::{PROTOCOL_MAP, Properties, keys};
 
 use super::effective::configured_nodes;
 use super::{Check, Facts, Input, Rule, some};
-use crate::config::{ACL_AUTHORIZER, FLAG, without_zookeeper};
+use crate::config::canonical::canonical_spelling;
+use crate::config::kafka2::SIMPLE_AUTHORIZER;
+use crate::config::{ACL_AUTHORIZER, FLAG, Voter, normalized_host, without_zookeeper};
 use crate::source::kafka::KafkaNode;
 use crate::timeline::Step;
 
 const NEEDS: &[Input] = &[Input::Properties];
 /// Input of checks that need the file of at least one controller.
 const OF_CONTROLLERS: &[Input] = &[Input::ControllerProperties];
-/// Predecessor of AclAuthorizer, removed in Kafka 3.0.
-const SIMPLE_AUTHORIZER: &str = "kafka.security.auth.SimpleAclAuthorizer";
 
 use Severity::{Blocker, Error, Warning};
 use Step::{Controllers, Kraft, Later, Migrate, Prepare};
@@ -85,6 +85,13 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaZkClient, createTopLevelPaths",
             judge: connect,
         },
+    },
+    Check {
+        id: "Q19",
+        severity: Warning,
+        title: "the controllers lose their majority if one host fails",
+        fix: "put each controller on a host of its own with --voters",
+        rule: Rule { step: Controllers, needs: OF_CONTROLLERS, reference: "KIP-595", judge: shared_hosts },
     },
     Check {
         id: "B01",
@@ -249,7 +256,7 @@ pub(super) fn differing<'a>(nodes: impl IntoIterator<Item = &'a Properties>, key
     for node in resolved(nodes, &[key]) {
         values.entry(node.or_default(key).unwrap_or(unset)).or_default().push(&node.name);
     }
-    if values.len() < 2 {
+    if values.keys().map(|value| canonical_spelling(key, value)).collect::<BTreeSet<_>>().len() < 2 {
         return None;
     }
     let shown = values.into_iter().map(|(value, nodes)| {
@@ -282,6 +289,19 @@ fn voters(facts: &Facts<'_>) -> Vec<Symptom> {
         .collect();
     let odd = lists.into_iter().filter(|voters| voters.len() < 3 || voters.len() % 2 == 0);
     odd.map(|voters| Symptom::of("controller.quorum.voters", format!("{} voters", voters.len()))).collect()
+}
+
+fn shared_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
+    let voters = facts.controller_files().take(1).flat_map(|node| node.list("controller.quorum.voters"));
+    let hosts: Vec<String> =
+        voters.flat_map(str::parse).map(|voter: Voter| normalized_host(&voter.host)).collect();
+    // A cluster on localhost is not meant to survive its machine.
+    let crowded = hosts.iter().filter(|host| *host != "localhost").find_map(|host| {
+        let count = hosts.iter().filter(|other| *other == host).count();
+        (count > 1 && count * 2 >= hosts.len())
+            .then(|| Symptom::of(host, format!("has {count} of {} voters", hosts.len())))
+    });
+    crowded.into_iter().collect()
 }
 
 fn unflagged(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -362,7 +382,10 @@ fn between_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
     // The listener name takes precedence over the protocol.
     let is_named = facts.properties.iter().any(|node| node.get(NAME).is_some());
     let key = if is_named { NAME } else { "security.inter.broker.protocol" };
-    let mut found: Vec<Symptom> = differing(facts.properties, key).into_iter().collect();
+    let used: BTreeSet<String> =
+        facts.properties.iter().map(|node| node.inter_broker_listener().to_uppercase()).collect();
+    let mut found: Vec<Symptom> =
+        differing(facts.properties, key).filter(|_| used.len() > 1).into_iter().collect();
     let names: BTreeSet<&str> =
         resolved(facts.broker_files(), &[NAME]).filter_map(|node| node.get(NAME)).collect();
     for node in resolved(facts.controller_files(), &[PROTOCOL_MAP]) {
@@ -456,7 +479,11 @@ fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn removed(facts: &Facts<'_>) -> Vec<Symptom> {
-    let is_removed = |key: &&str| keys::is_removed(key) || key.starts_with("authorizer.zookeeper.");
+    // V09 reports the message format.
+    let is_removed = |key: &&str| {
+        keys::is_removed(key) && *key != "log.message.format.version"
+            || key.starts_with("authorizer.zookeeper.")
+    };
     let found = facts.properties.iter().filter_map(|node| {
         // The migration itself removes the settings for ZooKeeper.
         let last = if node.is_kraft() && !node.is_true(FLAG) { node } else { &without_zookeeper(node) };

@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
+use super::software::FIRST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::bugs;
+use crate::config::confluent::apache_release;
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::timeline::Step;
 
-/// The first release that can migrate.
-const FIRST: Release = Release::new(3, 4, 0);
 /// Recommended release for the migration.
 const BRIDGE: Release = Release::new(3, 9, 2);
 /// Java version that Kafka 4.0 servers require.
@@ -60,8 +61,16 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// Returns the known patch releases and the nodes that run them.
+/// Returns the known patch releases of Apache Kafka and the nodes that run them.
 pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
+    named(facts)
+        .into_iter()
+        .map(|(release, nodes)| (apache_release(release).unwrap_or(release), nodes))
+        .collect_map()
+}
+
+/// Like [`exact`], with the numbers of the distribution.
+fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     let mut found: BTreeMap<Release, Vec<String>> = BTreeMap::new();
     if let Some(release) = facts.release {
         found.entry(release).or_default().push("all nodes".to_owned());
@@ -74,12 +83,18 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
 
 fn old(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
-    for (release, nodes) in exact(facts) {
-        let symptom = Symptom::of(some(nodes), format!("run {release}"));
+    for (named, nodes) in named(facts) {
+        let release = apache_release(named).unwrap_or(named);
+        let mut symptom = Symptom::of(some(nodes), format!("run {release}"));
+        if release != named {
+            symptom.evidence =
+                format!("run Confluent Platform {named}, which is Kafka {}.{}", release.major, release.minor);
+            symptom.fix = Some("upgrade all nodes to the latest Confluent Platform 7.9");
+        }
         if release.line() > BRIDGE.line() {
             found.push(symptom.with_fix("migrate with Kafka 3.9: newer releases cannot use ZooKeeper"));
         } else if release < BRIDGE {
-            found.push(if release < FIRST { symptom } else { symptom.at(Severity::Warning) });
+            found.push(if release.line() < FIRST_LINE { symptom } else { symptom.at(Severity::Warning) });
         }
     }
     for node in facts.nodes {
@@ -87,8 +102,12 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
         if oldest.line() >= BRIDGE.line() {
             continue;
         }
-        let symptom = Symptom::of(node.name(), format!("supports the same API versions as {}", lines(node)));
-        found.push(if oldest < FIRST { symptom } else { symptom.at(Severity::Warning) });
+        let (evidence, is_too_old) = match node.release_line() {
+            Some(line @ (major, minor)) => (format!("runs Kafka {major}.{minor}"), line < FIRST_LINE),
+            None => (format!("supports the same API versions as {}", lines(node)), oldest.line() < (3, 5)),
+        };
+        let symptom = Symptom::of(node.name(), evidence);
+        found.push(if is_too_old { symptom } else { symptom.at(Severity::Warning) });
     }
     found
 }
@@ -106,7 +125,8 @@ fn lines(node: &KafkaNode) -> &'static str {
 
 fn known_bugs(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
-    for release in exact(facts).into_keys() {
+    // The patch releases of Confluent Platform have other fixes.
+    for release in named(facts).into_keys().filter(|release| apache_release(*release).is_none()) {
         for bug in bugs::all().filter(|bug| bug.affects(release)) {
             // Bugs without a fix in any release have their own checks.
             if let Some(fixed) = bug.fixed_in(release) {
@@ -119,7 +139,7 @@ fn known_bugs(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
-    let exact = exact(facts);
+    let exact = named(facts);
     if exact.len() > 1 {
         let parts = exact.into_iter().map(|(release, nodes)| format!("{release} on {}", some(nodes)));
         return vec![Symptom::of("releases", parts.collect::<Vec<_>>().join("; "))];

@@ -8,8 +8,10 @@ use kr_kafka::release::Release;
 use kr_kafka::secret_keys::is_secret;
 
 use super::properties::resolved;
+use super::software::Software;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::config::collision;
+use crate::config::kafka2;
 use crate::config::principal::{DECLARED_PRINCIPAL, DEFAULT_BUILDER};
 use crate::timeline::Step;
 
@@ -169,12 +171,14 @@ fn quota_callback(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn advertised(facts: &Facts<'_>) -> Vec<Symptom> {
     let key = "advertised.listeners";
-    let is_old = releases::exact(facts).into_keys().any(|release| release < ADVERTISES);
+    let is_old = releases::exact(facts).into_keys().any(|release| release < ADVERTISES)
+        || Software::of(facts).line.is_some_and(|line| line < ADVERTISES.line());
     let controllers = facts.controller_files();
     let odd = controllers.filter_map(|node| match node.get(key) {
-        Some(value) if is_old => {
-            Some(Symptom::of(&node.name, format!("{key}={value}, which 3.8 and older reject")).at(Blocker))
-        }
+        Some(_) if is_old => Some(
+            Symptom::of(&node.name, format!("{key} needs Kafka 3.9: upgrade first, or remove it"))
+                .at(Blocker),
+        ),
         // Container images reject the setting on a controller.
         None if node.variables().is_some() && node.address().is_some() => None,
         None if !is_old => Some(Symptom::of(&node.name, format!("no {key}"))),
@@ -245,7 +249,10 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
 fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
     let is_odd = |key: &&str| !keys::is_known(key) && !FOREIGN.iter().any(|prefix| key.starts_with(prefix));
     let of_node = |node: &Properties| {
+        // V11 reports the old address settings if they are in use.
+        let has_old_address = !kafka2::listener_replacements(node).is_empty();
         let odd = node.entries().map(|(key, _)| keys::base_name(key)).filter(is_odd);
+        let odd = odd.filter(|key| !has_old_address || !kafka2::ADDRESS_KEYS.contains(key));
         let (mut misspelt, mut foreign) = (Vec::new(), Vec::new());
         for key in odd {
             let near = keys::names().map(|known| (strsim::damerau_levenshtein(known, key), known)).min();

@@ -9,6 +9,8 @@ use kr_collections::OrderBy as _;
 use kr_kafka::features::version_level;
 use kr_kafka::finding::Severity;
 
+use super::drift::{self, DIFFERS_FROM_CLUSTER};
+use super::software::Software;
 use super::{Answer, Check, Facts, Finding, Input, all};
 use crate::config::Stage;
 use crate::folder::{PhaseFile, of_stages};
@@ -78,8 +80,15 @@ impl Verdict {
             let facts = Facts { properties: &of_stages(files, stages), ..*facts };
             Self::of_checks(&facts, checks.iter().copied().filter(|check| is_wanted(check)))
         };
-        let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |_| true);
-        let later = LATER_STAGES.into_iter().map(|stages| judge(stages, needs_files));
+        let originals = Facts { properties: &of_stages(files, &[Stage::Rollback]), ..*facts };
+        if let Some(verdict) = Self::before_upgrade(&originals, checks) {
+            return Self { has_all_phases: true, ..verdict };
+        }
+        let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |check| !compares_phases(check));
+        verdict.add(judge(&Stage::ALL, compares_phases).findings.into_iter());
+        let later = LATER_STAGES
+            .into_iter()
+            .map(|stages| judge(stages, |check| needs_files(check) && !compares_phases(check)));
         for other in later.chain([judge(&[Stage::Rollback], |check| check.id == STARTS)]) {
             let problem = |finding: &Finding| {
                 let (subject, evidence) = (&finding.symptom.subject, &finding.symptom.evidence);
@@ -97,6 +106,9 @@ impl Verdict {
     /// Runs checks on the files in the facts, and on the files that `kr migrate config` derives from them. A check that
     /// finds as much in the given files is not reported again.
     pub fn with_derived(facts: &Facts<'_>, derived: &[PhaseFile], checks: &[&'static Check]) -> Self {
+        if let Some(verdict) = Self::before_upgrade(facts, checks) {
+            return verdict;
+        }
         let mut verdict = Self::of_checks(facts, checks.iter().copied());
         let checks: Vec<&Check> = checks.iter().copied().filter(|check| needs_files(check)).collect();
         let other = Self::of_phases(facts, derived, &checks);
@@ -109,6 +121,27 @@ impl Verdict {
         verdict.skipped.retain(|skipped| !needs_files(skipped.check));
         verdict.skipped.extend(other.skipped);
         verdict
+    }
+
+    /// Runs checks on a cluster that must be upgraded first, without the findings that apply only afterwards. Returns
+    /// `None` unless an open blocker demands the upgrade, so that the shorter list never opens a gate.
+    pub fn before_upgrade(facts: &Facts<'_>, checks: &[&'static Check]) -> Option<Self> {
+        /// Line from which the controller assigns the missing topic ids.
+        const TOPIC_IDS: (u16, u16) = (2, 8);
+        let software = Some(Software::of(facts)).filter(Software::needs_upgrade)?;
+        let mut verdict = Self::of_checks(facts, checks.iter().copied());
+        let reason = verdict
+            .blockers(Step::Prepare)
+            .map(|finding| finding.check.id)
+            .find(|id| ["V01", "V02"].contains(id))?;
+        verdict.findings.retain(|finding| match finding.check.id {
+            "V02" => reason == "V02",
+            "T01" => software.protocol_line() >= Some(TOPIC_IDS),
+            // Bugs of the migration, and problems that the generated files solve.
+            "V05" | "B01" | "B07" | "B25" | "O14" | drift::NOT_COMPARED => false,
+            _ => finding.check.rule.step < Step::Kraft,
+        });
+        Some(verdict)
     }
 
     fn add(&mut self, findings: impl Iterator<Item = Finding>) {
@@ -142,6 +175,11 @@ impl Verdict {
         let mut of_check = self.findings.iter().filter(|finding| finding.check.id == check).peekable();
         of_check.peek().is_some() && of_check.all(|finding| finding.waived.is_some())
     }
+}
+
+/// Returns true if a check needs the files of all phases at once.
+fn compares_phases(check: &Check) -> bool {
+    [drift::PHASES_DIFFER, DIFFERS_FROM_CLUSTER, drift::NOT_COMPARED].contains(&check.id)
 }
 
 /// Returns true if the files of the nodes are an input of a check.

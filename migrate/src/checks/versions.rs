@@ -8,7 +8,7 @@ use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
 use super::{Check, Facts, Input, Rule, releases, some};
-use crate::source::kafka::Mode;
+use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
 use crate::timeline::Step;
 
@@ -108,7 +108,12 @@ fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
     let nodes = nodes
         .filter_map(|node| Some((node.name(), node.settings.as_ref()?.get(PROTOCOL).map(String::as_str))));
     // If a file does not set the version, use the one that its broker reports.
-    let oldest = releases::exact(facts).into_keys().fold(LAST, Release::min);
+    let running = facts
+        .nodes
+        .iter()
+        .filter_map(KafkaNode::release_line)
+        .map(|(major, minor)| Release::new(major, minor, 0));
+    let oldest = releases::exact(facts).into_keys().chain(running).fold(LAST, Release::min);
     let mut found = protocol_of(files, oldest);
     found.extend(protocol_of(nodes, oldest));
     let planned = facts.settings.metadata_version;
@@ -125,7 +130,8 @@ fn refusal(version: &str, release: Release) -> Option<String> {
     };
     let (major, minor) = release.line();
     let newest = version_level(&format!("{major}.{minor}"))?;
-    (level > newest).then(|| format!("Kafka {major}.{minor} does not start with it"))
+    (level > newest)
+        .then(|| format!("the migration would use it, but Kafka {major}.{minor} does not start with it"))
 }
 
 fn protocol_of<'a>(
@@ -169,7 +175,7 @@ fn name(level: i16) -> String {
 
 fn level(facts: &Facts<'_>) -> Vec<Symptom> {
     let wanted = facts.settings.metadata_version;
-    let other = metadata_version(facts).filter(|level| *level != wanted);
+    let other = metadata_version(facts).filter(|level| *level != wanted && !facts.is_migration_over());
     let symptom =
         |level| Symptom::of(METADATA_VERSION, format!("{}, but {} is planned", name(level), name(wanted)));
     other.map(symptom).into_iter().collect()

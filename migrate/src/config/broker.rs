@@ -83,6 +83,7 @@ pub(super) fn leave_zookeeper(draft: &mut Draft) {
 
 /// Replaces the ZooKeeper authorizer with the one that reads the metadata log.
 pub(super) fn authorize(draft: &mut Draft) {
+    super::confluent::use_kraft_acls(draft);
     if draft.get("authorizer.class.name") == Some(ACL_AUTHORIZER) {
         let why = "AclAuthorizer uses ZooKeeper, StandardAuthorizer uses the metadata log";
         draft.set("authorizer.class.name", STANDARD_AUTHORIZER, why);

@@ -46,8 +46,8 @@ const SHARED: [&str; 17] = [
     "principal.builder.class",
     "authorizer.class.name",
 ];
-const SHARED_PREFIXES: [&str; 4] =
-    ["zookeeper.", "password.encoder.", "delegation.token.", "config.providers"];
+const SHARED_PREFIXES: [&str; 5] =
+    ["zookeeper.", "confluent.authorizer.", "password.encoder.", "delegation.token.", "config.providers"];
 
 /// Returns the position of the broker on the host of a voter. Several voters on a host take its brokers in turn.
 pub(super) fn neighbor(brokers: &[&Properties], voter: &Voter, voters: &[Voter]) -> Option<usize> {

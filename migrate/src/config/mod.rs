@@ -24,12 +24,16 @@ use crate::timeline::Phase;
 
 mod addresses;
 mod broker;
+pub(crate) mod canonical;
 mod channel;
+pub(crate) mod comparison;
+pub mod confluent;
 mod controller;
 mod draft;
 pub mod effective;
 mod from_dynamic;
 mod jaas_files;
+pub(crate) mod kafka2;
 pub(crate) mod kerberos_rules;
 pub mod principal;
 mod quorum;
@@ -52,7 +56,10 @@ pub(crate) const FLAG: &str = "zookeeper.metadata.migration.enable";
 pub(crate) const ACL_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer";
 /// Kafka's authorizer in KRaft.
 pub(crate) const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
+/// Setting with the class of the authorizer.
+pub(crate) const AUTHORIZER: &str = "authorizer.class.name";
+/// Setting with the protocol version of a broker in ZooKeeper mode.
+pub const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
 const FROM_JAAS_FILE: &str = "login from the broker's JAAS file";
 /// Lines around a change in a diff.
 const CONTEXT_LINES: usize = 2;
@@ -256,19 +263,9 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let secrets = encoder_secrets(given, options.password_secret.as_ref());
     let dynamic = |id| options.model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
     let brokers = brokers(given, options)?;
-    let drafts: Vec<Draft> = brokers
-        .iter()
-        .map(|(id, broker)| {
-            let mut draft = Draft::of(broker);
-            from_dynamic::copy(&mut draft, &dynamic(Some(*id)));
-            if let Some((key, login)) =
-                options.jaas.setting(&draft.properties, Some(*id), NodeListener::InterBroker)
-            {
-                draft.set(&key, &login, FROM_JAAS_FILE);
-            }
-            draft
-        })
-        .collect();
+    let complete =
+        |(id, broker): (&i32, &&Properties)| completed(broker, *id, &dynamic(Some(*id)), &options.jaas);
+    let drafts: Vec<Draft> = brokers.iter().map(complete).collect();
     let nodes: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
     require_resolved(&nodes)?;
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
@@ -303,6 +300,13 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let migrating =
         brokers.keys().zip(&drafts).map(|(id, draft)| broker::migrating(draft.clone(), *id, &cluster));
     let mut migrating: Vec<Draft> = migrating.collect();
+    if given.iter().any(confluent::is_server) {
+        of_controllers
+            .iter_mut()
+            .map(|draft| &mut **draft)
+            .chain(&mut migrating)
+            .for_each(confluent::enable_migration);
+    }
     rights::grant(&mut of_controllers, &mut migrating, options.model);
     let mut files = Vec::new();
     for (id, base, draft) in controllers {
@@ -319,6 +323,16 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
     Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })
+}
+
+/// Returns the settings of a broker with those that the new files need from its dynamic config and its JAAS file.
+fn completed(broker: &Properties, id: i32, dynamic: &DynamicConfig, jaas: &JaasFiles) -> Draft {
+    let mut draft = Draft::of(broker);
+    from_dynamic::copy(&mut draft, dynamic);
+    if let Some((key, login)) = jaas.setting(&draft.properties, Some(id), NodeListener::InterBroker) {
+        draft.set(&key, &login, FROM_JAAS_FILE);
+    }
+    draft
 }
 
 /// Removes the copied logins that a broker finds in its JAAS file anyway. The file that was read may be that of another
@@ -481,7 +495,8 @@ fn version(brokers: &[&Properties], default: &str) -> Result<String, ConfigError
     let known = brokers.iter().filter(|broker| !broker.is_unresolved(PROTOCOL_VERSION));
     let versions: BTreeSet<&str> =
         known.map(|broker| broker.get(PROTOCOL_VERSION).unwrap_or(default)).collect();
-    let all: Vec<&str> = versions.into_iter().collect();
+    let mut all: Vec<&str> = versions.into_iter().collect();
+    all.dedup_by_key(|version| canonical::canonical_spelling(PROTOCOL_VERSION, version));
     match all[..] {
         [] => Ok(default.to_owned()),
         [version] => Ok(version.to_owned()),

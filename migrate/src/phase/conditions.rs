@@ -12,7 +12,7 @@ use super::progress_checks::{
     WRONG_PHASE,
 };
 use super::{Assessment, Facts, Goal, Request, Subject, Urgency, list, wait};
-use crate::checks::{Input, MAX_IDLE_MS};
+use crate::checks::{Input, MAX_IDLE_MS, NOT_COMPARED, closes_gate};
 use crate::source::kafka::Mode;
 use crate::source::log_facts::Migration;
 use crate::timeline::Step;
@@ -150,7 +150,8 @@ impl Situation<'_> {
         let condition = |holds, seen: String| Condition::new(OPEN_FINDINGS.id, what, holds, seen);
         let needs_zookeeper = || condition(None, "needs ZooKeeper".to_owned());
         let Some(verdict) = &facts.verdict else { return needs_zookeeper() };
-        let open = verdict.at_least(*fail_on, goal.last_step().unwrap_or(Step::Later));
+        let open = verdict.at_least(Severity::Information, goal.last_step().unwrap_or(Step::Later));
+        let open = open.filter(|finding| closes_gate(finding.check.id, finding.severity(), *fail_on));
         let open = open.filter(|finding| !self.is_expected(finding.check.id));
         let open = list(open.map(|finding| format!("{} {}", finding.check.id, finding.symptom.subject)));
         if !open.is_empty() {
@@ -162,6 +163,22 @@ impl Situation<'_> {
         } else {
             condition(Some(true), "none".to_owned())
         }
+    }
+
+    /// Returns a condition if settings were not compared. Hidden values are only named, because no broker reveals them.
+    pub(super) fn settings_are_compared(&self) -> Option<Condition> {
+        let gaps = self.facts.verdict.as_ref()?.open().filter(|finding| finding.check.id == NOT_COMPARED);
+        let (unread, hidden): (Vec<_>, Vec<_>) =
+            gaps.partition(|finding| finding.severity() >= Severity::Error);
+        let seen: BTreeSet<String> = match unread.is_empty() {
+            true => hidden.iter().map(|finding| finding.symptom.evidence.clone()).collect(),
+            false => {
+                unread.iter().map(|finding| format!("no settings from {}", finding.symptom.subject)).collect()
+            }
+        };
+        let what = "every broker reports its settings, for the comparison with its files";
+        (!seen.is_empty())
+            .then(|| Condition::new(NOT_COMPARED, what, unread.is_empty().then_some(true), list(seen)))
     }
 
     pub(super) fn quorum(&self) -> Condition {

@@ -287,6 +287,7 @@ fn health(now: &Situation<'_>) -> Vec<Condition> {
         return vec![now.brokers_answer(), now.quorum()];
     }
     let mut all = vec![now.findings()];
+    all.extend(now.settings_are_compared());
     if *goal == Goal::Final {
         all.extend([now.registrations(), now.ephemerals(), now.kraft_brokers()]);
     }

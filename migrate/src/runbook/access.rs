@@ -98,7 +98,7 @@ impl Cluster<'_> {
         Variables {
             replaced_files: format!("{}/replaced", self.directory.trim_end_matches('/')),
             colocated_nodes: colocated.join(" "),
-            broker_service: "kafka".to_owned(),
+            broker_service: if self.is_confluent_server() { "confluent-server" } else { "kafka" }.to_owned(),
             zookeeper: zookeeper.unwrap_or_default().to_owned(),
             controllers: self.addresses(Stage::Controllers),
             controller_nodes: self.of(Stage::Controllers).map(super::name).collect::<Vec<_>>().join(" "),

@@ -23,6 +23,7 @@ mod plan;
 mod playbook;
 mod post;
 mod rollback;
+mod route;
 mod service;
 mod shell;
 pub mod text;
@@ -34,6 +35,7 @@ pub use plan::plan;
 pub use playbook::playbook;
 pub use post::{CleanupStep, left};
 pub use rollback::{Impossible, needed_epoch, reached, rollback};
+pub use route::{Route, RoutePosition, UpgradeStep};
 pub use service::controller_services;
 
 /// Minutes that a node needs to stop and to start again, without its logs.
@@ -193,6 +195,16 @@ impl<'a> Cluster<'a> {
 
     fn names_and_hosts(&self, stage: Stage) -> String {
         self.of(stage).map(|file| self.node(file)).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the command that compares the files on the machines of all brokers with the generated ones.
+    fn compare_brokers(&self) -> Instruction {
+        run(format!("compare_files controllers {}", self.names_and_hosts(Stage::Migrate)))
+    }
+
+    /// Returns true if the brokers run Confluent Server.
+    fn is_confluent_server(&self) -> bool {
+        self.of(Stage::Migrate).any(|file| crate::config::confluent::is_server(&file.properties))
     }
 
     /// Returns true if another node with the same role runs on the host of a node.

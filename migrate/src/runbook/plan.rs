@@ -110,6 +110,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         ),
         run("judge check"),
         run("judge dry-run"),
+        cluster.compare_brokers(),
         run(TRY_ZOOKEEPER_SHELL),
     ];
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
@@ -132,6 +133,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
         examples in services/",
         ),
         cluster.require_access(Goal::Controllers, Stage::Controllers),
+        cluster.compare_brokers(),
     ];
     for file in cluster.of(Stage::Controllers) {
         let version = quoted(&cluster.files.version);
@@ -171,6 +173,9 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
 fn dual_write(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
         remark("do not format the storage of the brokers: it is used as it is"),
+        remark(
+            "in KRaft mode, the first subscription of KafkaJS to a topic that does not exist fails: create topics first",
+        ),
         cluster.require_access(Goal::DualWrite, Stage::Kraft),
     ];
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));

@@ -14,7 +14,7 @@ use super::{Runbook, Step};
 const CHECK_TAGS: &str = r#"  tasks:
     - name: Check the tags
       tags: [always]
-      when: ansible_run_tags | list | difference(steps + ['all'])
+      when: ansible_run_tags | list | difference(steps + ['all']) | length > 0
       ansible.builtin.fail:
         msg: "unknown step; use --tags with one of {{ steps | join(' ') }}"
 "#;

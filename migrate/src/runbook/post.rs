@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::lost::image;
+use super::route::LAST_LEVEL;
 use crate::checks::{Answer, Facts, MAX_IDLE_MS, all};
 use crate::model::Model;
 use crate::source::kafka::Mode;
@@ -20,8 +21,6 @@ use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::metadata_log::MetadataLog;
 use crate::timeline::Step;
 
-/// The last level of `metadata.version` of the releases that migrate (3.9-IV0).
-const LAST_LEVEL: i16 = 21;
 /// Settings that 4.0 removed, with their replacements.
 const REPLACED: [(&str, &str); 6] = [
     ("delegation.token.master.key", "delegation.token.secret.key"),

@@ -16,7 +16,11 @@ fn service(cluster: &Cluster<'_>, file: &File) -> (String, String) {
     let suffix = if cluster.is_colocated(file) { format!("-{}", file.id) } else { String::new() };
     let has_login = cluster.access.zookeeper.jaas.is_some() || file.properties.is_true("zookeeper.set.acl");
     let comment = if has_login { "" } else { "#" };
-    let program = "/opt/kafka/bin/kafka-server-start.sh";
+    let program = if cluster.is_confluent_server() {
+        "/usr/bin/kafka-server-start"
+    } else {
+        "/opt/kafka/bin/kafka-server-start.sh"
+    };
     let text = format!(
         "# Example. Take the user and the paths from the service of your brokers, then copy this file to
 # /etc/systemd/system on the host of the controller. Do not start it: plan.sh formats the storage first.

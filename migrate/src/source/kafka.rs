@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 use kr_wire::ids::NodeId;
 
@@ -10,6 +11,13 @@ const LEADER_AND_ISR: i16 = 4;
 /// Key of the API Vote, which only KRaft controllers support.
 const VOTE: i16 = 52;
 const FETCH: i16 = 1;
+const PRODUCE: i16 = 0;
+/// Highest version of Produce in Kafka 3.
+const LAST_PRODUCE_OF_3: i16 = 11;
+
+/// Stands for a value that a broker does not reveal: a password, or a setting that only a plugin knows. It is unknown,
+/// like every value with a placeholder.
+pub const HIDDEN: &str = "${hidden}";
 
 /// Highest version of Fetch with the oldest release that supports it.
 const BY_FETCH: [(i16, Release); 5] = [
@@ -50,6 +58,25 @@ pub struct KafkaNode {
     pub log_dirs: Option<Vec<KafkaLogDir>>,
     /// Configuration without secrets (DescribeConfigs). `None` if it was not requested.
     pub settings: Option<BTreeMap<String, String>>,
+    /// Configuration by its source. `None` if the node did not report it.
+    pub running: Option<RunningConfig>,
+}
+
+/// Configuration of a running broker, from the synonyms in DescribeConfigs. Values can be [`HIDDEN`].
+#[derive(Clone, Debug)]
+pub struct RunningConfig {
+    /// Settings with which the process was started.
+    pub file: Properties,
+    /// Dynamic configs that apply to it.
+    pub dynamic: BTreeMap<String, String>,
+    /// Default of `inter.broker.protocol.version`, which names the line of the release.
+    pub default_protocol: Option<String>,
+}
+
+/// Returns the release line of a protocol version such as `2.8-IV1`.
+pub fn protocol_line(version: &str) -> Option<(u16, u16)> {
+    let mut numbers = version.split(['.', '-']).map(|number| number.parse().ok());
+    Some((numbers.next()??, numbers.next()??))
 }
 
 /// Log directory as reported by its broker.
@@ -82,6 +109,18 @@ impl KafkaNode {
         let fetch = self.apis.get(&FETCH).copied().unwrap_or_default();
         let known = BY_FETCH.iter().find(|(version, _)| fetch >= *version);
         known.map_or(BY_FETCH[BY_FETCH.len() - 1].1, |(_, release)| *release)
+    }
+
+    /// Returns the line of the release, if the node's configuration or its APIs show it. All of Kafka 4 is `(4, 0)`.
+    pub fn release_line(&self) -> Option<(u16, u16)> {
+        if self.apis.get(&PRODUCE).is_some_and(|version| *version > LAST_PRODUCE_OF_3)
+            && self.mode() == Mode::Broker
+        {
+            return Some((4, 0));
+        }
+        let reported =
+            self.running.as_ref().and_then(|running| protocol_line(running.default_protocol.as_ref()?));
+        reported.or(Some(self.oldest_release().line()).filter(|line| *line == (3, 9)))
     }
 
     /// Returns the releases with the node's version of Fetch.

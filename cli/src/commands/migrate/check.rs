@@ -9,6 +9,7 @@ use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::folder;
 use super::inputs::InputArgs;
 use super::report::{self, CheckResult, Form};
+use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::severity::severity_parser;
@@ -29,6 +30,7 @@ The file of --waivers lists accepted findings, each with a reason:
   reason = \"the topic will be deleted\"
   until = 2027-01-31
 
+Without --properties, the checks use the settings that the brokers of -b or -c report.
 With a folder, the checks judge the files of all phases, and -v lists the checks that were skipped for lack of input.
 dry-run, status, gate, brief, nightly, plan and rehearse take the same inputs and waivers.
 
@@ -101,6 +103,8 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         return context.show(&Report::of(rows.collect()));
     }
     let mut inputs = args.inputs.read(context).await?;
+    inputs.use_live_properties(context);
+    // O01 describes the planned state of the earlier phases, so it must be asked for.
     inputs.is_finalizing =
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);
@@ -114,6 +118,9 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     let found = Finding::worst_first(verdict.findings.iter());
     let exit = context.show(&Report::of(found))?;
     note_skipped(&verdict, context);
+    if args.only.is_empty() {
+        note_route(&inputs.route(), context);
+    }
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
     if fails {
         inputs.suggest_repair_of_sample(context);

@@ -12,6 +12,7 @@ use kr_migrate::timeline::Step;
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::folder;
 use super::inputs::InputArgs;
+use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 
@@ -178,12 +179,14 @@ published!(DryRun, "migrate dry-run");
 
 /// Runs `kr migrate dry-run`.
 pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let inputs = args.inputs.read(context).await?;
+    let mut inputs = args.inputs.read(context).await?;
+    inputs.use_live_properties(context);
     let (source, model) = inputs.require_zookeeper()?;
     let conversion = convert(model, &inputs.settings);
     let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid, inputs.is_sample);
     let end = run.end;
     let exit = context.show(&Report::of(vec![run]))?;
+    note_route(&inputs.route(), context);
     if let Some(path) = &args.out {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;

@@ -105,30 +105,66 @@ impl Finding {
     }
 }
 
+/// Findings that differ only in their subject.
+struct FindingRow<'a> {
+    first: &'a Finding,
+    other_subjects: Vec<&'a str>,
+}
+
+impl<'a> FindingRow<'a> {
+    fn merge(findings: impl Iterator<Item = &'a Finding>) -> Vec<Self> {
+        let (mut rows, mut positions) = (Vec::<Self>::new(), BTreeMap::new());
+        for finding in findings {
+            let at = *positions
+                .entry((finding.check, finding.severity, &finding.evidence, finding.fix))
+                .or_insert(rows.len());
+            match rows.get_mut(at) {
+                Some(row) => row.other_subjects.push(&finding.subject),
+                None => rows.push(Self { first: finding, other_subjects: Vec::new() }),
+            }
+        }
+        rows
+    }
+
+    /// Lists the first few subjects. The directory that all of them share is shown once.
+    fn subjects(&self) -> String {
+        const OTHERS: usize = 2;
+        let first = self.first.subject.as_str();
+        let mut directories = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);
+        let shared = directories
+            .find(|directory| self.other_subjects.iter().all(|other| other.starts_with(directory)));
+        let others =
+            self.other_subjects.iter().take(OTHERS).map(|other| &other[shared.map_or(0, str::len)..]);
+        let list = std::iter::once(first).chain(others).collect::<Vec<_>>().join(", ");
+        match self.other_subjects.len().saturating_sub(OTHERS) {
+            0 => list,
+            more => format!("{list} and {more} more"),
+        }
+    }
+}
+
 impl Item for Finding {
     const KIND: &'static str = "kr.migrate.check/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        let mut shown = Vec::new();
         let mut fixes: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        for finding in items.iter().filter(|finding| finding.waived.is_none()) {
-            fixes.entry((finding.check, finding.title)).or_default().insert(finding.fix);
-            let count = counts.entry(finding.check).or_default();
+        let mut shown = FindingRow::merge(items.iter().filter(|finding| finding.waived.is_none()));
+        shown.retain(|FindingRow { first, .. }| {
+            fixes.entry((first.check, first.title)).or_default().insert(first.fix);
+            let count = counts.entry(first.check).or_default();
             *count += 1;
-            if *count <= SHOWN {
-                shown.push(finding);
-            }
-        }
-        let has_problems = shown.iter().any(|finding| finding.severity > Severity::Information);
+            *count <= SHOWN
+        });
+        let has_problems = shown.iter().any(|row| row.first.severity > Severity::Information);
         let table = Table::of_items(
-            shown,
+            &shown,
             &[
-                ("CHECK", |finding| Cell::text(finding.check)),
-                ("SEVERITY", |finding| severity_cell(finding.severity, Severity::name)),
-                ("BEFORE", |finding| Cell::text(finding.phase)),
-                ("WHERE", |finding| Cell::text(&finding.subject)),
-                ("SEEN", |finding| Cell::text(&finding.evidence)),
+                ("CHECK", |row| Cell::text(row.first.check)),
+                ("SEVERITY", |row| severity_cell(row.first.severity, Severity::name)),
+                ("BEFORE", |row| Cell::text(row.first.phase)),
+                ("WHERE", |row| Cell::text(row.subjects())),
+                ("SEEN", |row| Cell::text(&row.first.evidence)),
             ],
         );
         page.table_or(&table, NO_PROBLEMS);
@@ -166,18 +202,20 @@ pub(super) fn write_findings<'a>(
     findings: impl Iterator<Item = &'a Finding>,
     page: &mut Page,
 ) {
-    let findings: Vec<&Finding> = findings.collect();
+    let findings = FindingRow::merge(findings);
     if !findings.is_empty() {
         page.heading(heading);
     }
-    for same_fix in findings.chunk_by(|one, other| (one.check, one.fix) == (other.check, other.fix)) {
-        for Finding { check, subject, evidence, .. } in same_fix.iter().take(SHOWN) {
-            page.line(&format!("{check}  {subject}: {evidence}"));
+    for same_fix in findings
+        .chunk_by(|one, other| (one.first.check, one.first.fix) == (other.first.check, other.first.fix))
+    {
+        for row in same_fix.iter().take(SHOWN) {
+            page.line(&format!("{}  {}: {}", row.first.check, row.subjects(), row.first.evidence));
         }
         if same_fix.len() > SHOWN {
             page.line(&format!("     and {} more; show them with -o json", same_fix.len() - SHOWN));
         }
-        page.line(&format!("     {}", same_fix[0].fix));
+        page.line(&format!("     {}", same_fix[0].first.fix));
     }
 }
 

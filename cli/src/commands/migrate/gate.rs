@@ -1,7 +1,7 @@
 //! `kr migrate gate`: decides whether a step of a migration or a rollback, or its change to one node, is safe now.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::Input;
+use kr_migrate::checks::{Input, closes_gate};
 use kr_migrate::phase::{
     self, Answer, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
 };
@@ -201,7 +201,9 @@ impl Item for Gate {
             );
             page.table(&table);
             let closing = |closes: bool| {
-                gate.findings.iter().filter(move |row| (row.severity >= gate.fail_on) == closes)
+                gate.findings
+                    .iter()
+                    .filter(move |row| closes_gate(row.check, row.severity, gate.fail_on) == closes)
             };
             write_findings("Solve first", closing(true), page);
             write_findings("Errors, which close the gate only with --fail-on error", closing(false), page);

@@ -13,6 +13,7 @@ use kr_migrate::folder::{
     brokers_without_files, changed_by_cluster, fingerprints, has_begun, is_before_migration, of_stages,
 };
 use kr_migrate::model::Model;
+use kr_migrate::runbook::Route;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::KafkaNode;
@@ -23,7 +24,7 @@ use super::config::ControllerLayoutArgs;
 use super::evidence::{Evidence, EvidenceArgs};
 use super::folder::{FolderArg, FolderOptions, OpenFolder, OptionValues, Reach};
 use super::metadata::MetadataArgs;
-use super::properties::PropertiesArgs;
+use super::properties::{PropertiesArgs, read_nodes};
 use super::source::{self, HEADING, SourceArgs, TargetArgs};
 use super::{nodes, sample, waivers};
 use crate::commands::prelude::*;
@@ -50,6 +51,9 @@ pub struct InputArgs {
     pub(super) metadata: MetadataArgs,
     #[command(flatten)]
     pub(super) evidence: EvidenceArgs,
+    /// Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    #[arg(long, value_name = "FILE", help_heading = HEADING)]
+    installed: Vec<String>,
     /// TOML file with accepted findings; see `kr migrate check --help`
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     pub(super) waivers: Option<PathBuf>,
@@ -80,6 +84,9 @@ pub(super) struct Inputs {
     pub(super) is_finalizing: bool,
     /// Value of `--metadata-version`.
     version: String,
+    installed: Vec<Properties>,
+    has_asked_brokers: bool,
+    has_live_properties: bool,
     evidence: Evidence,
     waivers: Vec<Waiver>,
 }
@@ -138,6 +145,7 @@ impl InputArgs {
         context: &mut Context,
     ) -> Result<Inputs, CliError> {
         let mut inputs = Inputs { nodes, zookeeper, ..self.read_without_cluster_state(context).await? };
+        inputs.has_asked_brokers = nodes::is_named(context);
         // Read ZooKeeper first, so that the log is at least as recent.
         if inputs.zookeeper.is_none() {
             inputs.zookeeper = self.read_zookeeper_if_given(context).await?;
@@ -215,6 +223,9 @@ impl InputArgs {
             version: self.target.name().to_owned(),
             evidence: Evidence::gather(&self.evidence, context).await?,
             waivers: waivers.unwrap_or_default(),
+            installed: read_nodes(&self.installed, context)?,
+            has_asked_brokers: false,
+            has_live_properties: false,
             is_finalizing: false,
             zookeeper: None,
             log: None,
@@ -224,6 +235,31 @@ impl InputArgs {
 }
 
 impl Inputs {
+    /// Uses the settings that the brokers report in place of their files, if no files were given.
+    pub(super) fn use_live_properties(&mut self, context: &mut Context) {
+        if !self.properties.is_empty() {
+            return;
+        }
+        self.properties = self.live_properties();
+        self.has_live_properties = !self.properties.is_empty();
+        if self.has_live_properties {
+            context.note("note: without --properties, the checks use the settings that the brokers report");
+        }
+    }
+
+    /// Returns the settings with which the brokers were started, as far as they report them.
+    fn live_properties(&self) -> Vec<Properties> {
+        self.nodes.iter().filter_map(|node| Some(node.running.as_ref()?.file.clone())).collect()
+    }
+
+    /// Returns the way of the cluster to Kafka 4.
+    pub(super) fn route(&self) -> Route {
+        let facts = self.facts();
+        let reported = self.live_properties();
+        let known = [facts.sources, facts.properties, &reported].into_iter().find(|files| !files.is_empty());
+        Route::of(&Facts { properties: known.unwrap_or_default(), ..facts })
+    }
+
     /// Replaces the default of `--metadata-version` by the version of the migration that has begun.
     pub(super) fn adopt_version_in_use(&mut self) {
         if self.settings.metadata_version == Settings::default().metadata_version
@@ -251,6 +287,10 @@ impl Inputs {
             properties: &self.properties,
             nodes: &self.nodes,
             jaas: &self.jaas,
+            sources: self.folder.as_ref().map_or(&[], |open| &open.sources),
+            installed: &self.installed,
+            has_asked_brokers: self.has_asked_brokers,
+            has_live_properties: self.has_live_properties,
             waivers: &self.waivers,
             is_finalizing: self.is_finalizing,
             ..self.evidence.facts(&self.settings, Timestamp::now().as_millisecond())
@@ -269,7 +309,8 @@ impl Inputs {
             let now = self.derive(&open.sources, &open.folder.stored.options);
             let unfinished = &now.as_ref().map(|now| now.unfinished(&open.files)).unwrap_or_default();
             let facts = Facts { outdated: &self.outdated(open, now.as_ref()), unfinished, ..self.facts() };
-            return Verdict::of_phases(&facts, &open.files, checks);
+            return Verdict::of_phases(&facts, &open.files, checks)
+                .with_origins(&open.origins(self.model()), &self.waivers);
         }
         match derived.cloned().or_else(|| self.derive(&self.properties, &OptionValues::default())) {
             // The sample takes no further inputs, so its skipped checks are shown like those of a folder.
@@ -281,7 +322,8 @@ impl Inputs {
                     checks,
                 )
             },
-            None => Verdict::of_checks(&self.facts(), checks.iter().copied()),
+            None => Verdict::before_upgrade(&self.facts(), checks)
+                .unwrap_or_else(|| Verdict::of_checks(&self.facts(), checks.iter().copied())),
         }
     }
 
@@ -299,7 +341,7 @@ impl Inputs {
 
     /// Generates the files of all phases. Returns `None` if that is impossible, or if the migration has begun.
     fn derive(&self, sources: &[Properties], options: &OptionValues) -> Option<Files> {
-        if self.log.is_some() || has_begun(sources, self.model()) {
+        if self.has_live_properties || self.log.is_some() || has_begun(sources, self.model()) {
             return None;
         }
         let options = ConfigOptions {

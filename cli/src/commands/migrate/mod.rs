@@ -26,6 +26,7 @@ mod rehearsal_error;
 mod rehearse;
 mod report;
 mod rollback;
+mod route;
 mod runbook;
 mod sample;
 mod source;

@@ -3,24 +3,24 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{ConfigDetail, ConfigTarget, LogDir};
+use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget, LogDir};
 use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, ErrorClass, Route};
 use kr_collections::{CollectMap as _, OrderBy as _};
+use kr_kafka::properties::Properties;
+use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::phase::Node;
-use kr_migrate::source::kafka::{KafkaLogDir, KafkaNode, Mode};
+use kr_migrate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, Mode, RunningConfig};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 
+use crate::config::ValueSource;
 use crate::context::Context;
 use crate::error::CliError;
 
 /// Maximum time to wait for a node.
 pub(super) const NODE_WAIT: Duration = Duration::from_secs(3);
-
-/// Configs to read.
-const SETTINGS: [&str; 1] = ["inter.broker.protocol.version"];
 
 /// Requests the versions of all nodes at once. Returns them sorted by id.
 pub(super) async fn versions(client: &Client, nodes: Vec<(Option<NodeId>, Address)>) -> Vec<Node> {
@@ -64,27 +64,60 @@ fn node(id: Option<NodeId>, address: &Address, versions: &NodeVersions) -> Kafka
     }
 }
 
-/// Returns the configs of brokers as far as they are readable, which requires DESCRIBE_CONFIGS on the cluster.
-pub(super) async fn settings(
+/// Adds the configs of the brokers among these nodes, which requires DESCRIBE_CONFIGS on the cluster.
+pub(super) async fn add_settings(
     client: &Client,
-    brokers: &[NodeId],
-) -> BTreeMap<NodeId, BTreeMap<String, String>> {
-    if brokers.is_empty() {
-        return BTreeMap::new();
+    mut nodes: Vec<&mut KafkaNode>,
+    keys: Option<&'static [&'static str]>,
+) {
+    nodes.retain(|node| node.mode() != Mode::Controller);
+    let targets: Vec<ConfigTarget> =
+        nodes.iter().filter_map(|node| node.id).map(ConfigTarget::Broker).collect();
+    if targets.is_empty() {
+        return;
     }
-    let targets: Vec<ConfigTarget> = brokers.iter().copied().map(ConfigTarget::Broker).collect();
-    let detail = ConfigDetail { keys: Some(&SETTINGS), ..ConfigDetail::default() };
-    let described = client.describe_all_configs(&targets, detail).await.unwrap_or_default();
-    let reported = described.into_iter().filter_map(|(target, entries)| {
-        let ConfigTarget::Broker(id) = target else { return None };
-        let entries = entries.ok()?.into_iter().filter_map(|entry| Some((entry.name, entry.value?)));
-        Some((id, entries.collect_map()))
-    });
-    reported.collect_map()
+    let detail = ConfigDetail { keys, synonyms: true, ..ConfigDetail::default() };
+    for described in client.describe_all_configs(&targets, detail).await.unwrap_or_default() {
+        let (ConfigTarget::Broker(id), Ok(entries)) = described else { continue };
+        let Some(node) = nodes.iter_mut().find(|node| node.id == Some(id)) else { continue };
+        node.running = running_config(node.name(), &entries).filter(|_| keys.is_none());
+        // A KRaft broker reports a protocol version that it does not use.
+        if node.mode() == Mode::ZooKeeper {
+            node.settings =
+                Some(entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map());
+        }
+    }
+}
+
+/// Sorts the configs of a broker by their source. Returns `None` if the broker did not report its file.
+fn running_config(name: String, entries: &[ConfigEntry]) -> Option<RunningConfig> {
+    let mut running = RunningConfig {
+        file: Properties::parse(name, b""),
+        dynamic: BTreeMap::new(),
+        default_protocol: None,
+    };
+    for ConfigSynonym { name, value, source } in entries.iter().flat_map(|entry| &entry.synonyms) {
+        let shown = value.as_deref().unwrap_or(HIDDEN);
+        match source {
+            ConfigSource::Static => running.file.set(name, shown, None),
+            ConfigSource::Broker | ConfigSource::BrokerDefault => {
+                running.dynamic.entry(name.clone()).or_insert_with(|| shown.to_owned());
+            }
+            ConfigSource::Default if name == PROTOCOL_VERSION => running.default_protocol.clone_from(value),
+            _ => {}
+        }
+    }
+    Some(running).filter(|running| running.file.entries().next().is_some())
 }
 
 /// Returns true if the cluster was specified on the command line, and not only in the configuration.
 pub(super) fn is_named(context: &Context) -> bool {
+    has_selecting_option(context)
+        || context.global.command_config.is_some()
+            && matches!(context.config.bootstrap.source, ValueSource::File(_))
+}
+
+fn has_selecting_option(context: &Context) -> bool {
     let global = &context.global;
     !global.bootstrap.is_empty() || !global.bootstrap_controllers.is_empty() || global.context.is_some()
 }
@@ -94,6 +127,15 @@ pub(super) fn is_named(context: &Context) -> bool {
 ///
 /// Returns an error if no node responds. Missing data of single nodes only causes a warning.
 pub(super) async fn request_nodes(context: &mut Context) -> Result<Vec<KafkaNode>, CliError> {
+    // A file of --command-config may be meant only for a script.
+    if has_selecting_option(context) {
+        query_nodes(context).await
+    } else {
+        Ok(request_nodes_or_warn(context).await)
+    }
+}
+
+async fn query_nodes(context: &mut Context) -> Result<Vec<KafkaNode>, CliError> {
     if !is_named(context) {
         return Ok(Vec::new());
     }
@@ -107,19 +149,14 @@ pub(super) async fn request_nodes(context: &mut Context) -> Result<Vec<KafkaNode
             Err(why) => context.warn(&format!("warning: node at {address} does not answer: {why}")),
         }
     }
-    let is_broker = |node: &&KafkaNode| node.mode() != Mode::Controller;
-    let brokers: Vec<NodeId> = nodes.iter().filter(is_broker).filter_map(|node| node.id).collect();
-    let mut settings = settings(&client, &brokers).await;
-    for node in &mut nodes {
-        node.settings = node.id.and_then(|id| settings.remove(&id));
-    }
+    add_settings(&client, nodes.iter_mut().collect(), None).await;
     add_log_dirs(&client, nodes.iter_mut().collect(), context).await;
     Ok(nodes)
 }
 
 /// Like [`request_nodes`], but only warns if no node responds.
 pub(super) async fn request_nodes_or_warn(context: &mut Context) -> Vec<KafkaNode> {
-    request_nodes(context).await.unwrap_or_else(|error| {
+    query_nodes(context).await.unwrap_or_else(|error| {
         context.warn(&format!("warning: the brokers were not checked: {}", with_causes(&error)));
         Vec::new()
     })

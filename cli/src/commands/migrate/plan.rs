@@ -14,6 +14,7 @@ use super::evidence::one_log_at_a_time;
 use super::folder::without_folder;
 use super::inputs::{InputArgs, Inputs};
 use super::nodes::request_nodes_or_warn;
+use super::route::note_route;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
 
@@ -59,6 +60,7 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     let runbook = planner.plan(&inputs, &verdict);
     let exit = show(&runbook, &args.show, context)?;
+    note_route(&inputs.route(), context);
     let is_blocked = runbook.steps.iter().any(|step| !step.blockers.is_empty());
     Ok(if is_blocked { Exit::CONDITION } else { exit })
 }

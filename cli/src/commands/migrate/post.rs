@@ -9,7 +9,8 @@ use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::folder::of_stages;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{CleanupStep, left};
+use kr_migrate::runbook::{CleanupStep, Route, left};
+use kr_migrate::source::kafka::Mode;
 
 use super::evidence::{Evidence, EvidenceArgs};
 use super::folder::{FolderArg, Reach};
@@ -17,6 +18,7 @@ use super::inputs::InputArgs;
 use super::metadata::MetadataArgs;
 use super::nodes::request_nodes;
 use super::properties::PropertiesArgs;
+use super::route::note_route;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::severity::severity_cell;
@@ -79,20 +81,48 @@ impl Item for CleanupStep {
 
 published!(CleanupStep, "migrate post");
 
+/// Combines the rows that differ only in their subject.
+fn merged(rows: Vec<CleanupStep>) -> Vec<CleanupStep> {
+    let mut merged: Vec<CleanupStep> = Vec::new();
+    for row in rows {
+        match merged.iter_mut().find(|other| (&other.evidence, &other.fix) == (&row.evidence, &row.fix)) {
+            Some(other) => other.subject.extend([", ", &row.subject]),
+            None => merged.push(row),
+        }
+    }
+    merged
+}
+
 /// Runs `kr migrate post`.
 pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.properties.jaas_words().next().is_some() {
         return Err(CliError::usage("--jaas does not apply after the migration"));
     }
     let settings = Settings::default();
-    let properties = [args.properties.read(context)?, args.final_files.clone()].concat();
+    let mut properties = args.properties.read(context)?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
     let nodes = request_nodes(context).await?;
+    // The operator now edits the files on the machines, and no longer those in the folder.
+    let running = nodes
+        .iter()
+        .filter(|node| node.mode() == Mode::Broker)
+        .filter_map(|node| Some(&node.running.as_ref()?.file));
+    for file in &args.final_files {
+        properties.push(running.clone().find(|own| own.node_id() == file.node_id()).unwrap_or(file).clone());
+    }
     let is_alone =
         !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
     let source =
-        if args.source.has_tree() || is_alone { Some(args.source.tree(context).await?) } else { None };
+        if args.source.has_tree() || is_alone { Some(args.source.tree(context).await) } else { None };
     let log = args.metadata.read_if_given(context).await?;
+    let is_over = Facts { metadata_log: log.as_ref(), ..Facts::new(&settings, 0) }.is_migration_over();
+    let source = match source {
+        Some(Err(error)) if is_over && error.kind == Kind::Unreachable => {
+            context.note("note: ZooKeeper does not answer, so its leftovers are not listed");
+            None
+        }
+        source => source.transpose()?,
+    };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let facts = Facts {
         zookeeper: source.as_ref().map(|source| &source.tree).zip(model.as_ref()),
@@ -102,8 +132,14 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
     let mut rows = left(&facts);
+    if context.view.format.is_for_people() {
+        rows = merged(rows);
+    }
     rows.order_by_key(|row| std::cmp::Reverse(row.severity));
     let is_unfinished = rows.first().is_some_and(|row| row.severity == Severity::Blocker);
     let exit = context.show(&Report::of(rows))?;
+    if !is_unfinished {
+        note_route(&Route::of(&facts), context);
+    }
     Ok(if is_unfinished { Exit::CONDITION } else { exit })
 }

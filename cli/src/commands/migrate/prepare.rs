@@ -7,9 +7,10 @@ use kr_kafka::finding::Severity;
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Runbook, Variables, controller_services, rollback, text};
+use kr_migrate::runbook::{Route, Runbook, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
+use kr_text::list::comma_separated;
 
 use super::brief::{Brief, Readiness};
 use super::config::{ControllerLayoutArgs, contents, create_files};
@@ -18,6 +19,7 @@ use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, R
 use super::inputs::{InputArgs, Inputs, ZooKeeperData};
 use super::plan::Planner;
 use super::properties::open_node;
+use super::route::write_route;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
@@ -80,6 +82,9 @@ struct PreparedFolder {
     verdict: Readiness,
     /// Findings in the cluster and in the files of all phases, from warnings upward.
     findings: Vec<Finding>,
+    /// Brokers whose running settings were compared with their files.
+    compared_brokers: Vec<i32>,
+    route: Route,
     /// True if the input is the sample cluster.
     is_sample: bool,
 }
@@ -91,16 +96,22 @@ impl Item for PreparedFolder {
         for item in items {
             let nodes =
                 if item.has_begun { "unchanged, because the migration has begun" } else { "for each phase" };
+            let compared = match &item.compared_brokers[..] {
+                [] => "no running broker; the gates do that before each restart".to_owned(),
+                ids => format!("the running brokers {}", comma_separated(ids)),
+            };
             page.fields([
                 ("folder", item.folder.clone()),
                 ("controllers", item.voters.clone()),
                 ("node files", nodes.to_owned()),
+                ("compared with", compared),
                 ("other files", [PLAN, ROLLBACK, BRIEF, SERVICES].join(", ")),
             ]);
             if !item.findings.is_empty() {
                 page.gap();
                 Finding::write(&item.findings, page);
             }
+            write_route(&item.route, page);
             page.gap();
             page.line(match item.verdict {
                 Readiness::Ready => "READY: nothing that was examined stands in the way",
@@ -185,6 +196,13 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         has_begun,
         verdict: Readiness::of(&verdict),
         findings: Finding::worst_first(findings),
+        compared_brokers: inputs
+            .nodes
+            .iter()
+            .filter(|node| node.running.is_some())
+            .filter_map(|node| Some(node.id?.0))
+            .collect(),
+        route: inputs.route(),
         is_sample: inputs.is_sample,
     };
     let is_ready = prepared.verdict == Readiness::Ready;

@@ -81,7 +81,8 @@ pub(super) fn read_nodes(names: &[String], context: &Context) -> Result<Vec<Prop
         let found = if path.is_dir() {
             nodes_in_directory(&path, &shell)?
         } else {
-            open_nodes(&path, &shell).map_err(unreadable)?
+            open_nodes(&path, &shell)
+                .map_err(|error| kubernetes_error(&path).unwrap_or_else(|| unreadable(error)))?
         };
         for node in found {
             if nodes.iter().all(|known| known.name != node.name) {
@@ -112,6 +113,17 @@ fn nodes_in_directory(directory: &Path, shell: &Variables) -> Result<Vec<Propert
         return Err(error.hint("specify the files, or only the directories of the nodes"));
     }
     Ok(nodes)
+}
+
+/// Returns an error with the way to a check if a file is a Kubernetes resource.
+fn kubernetes_error(path: &Path) -> Option<CliError> {
+    let text = kr_text::file::read(path).ok()?;
+    let has_field = |name| text.lines().any(|line| line.starts_with(name));
+    (has_field("apiVersion:") && has_field("kind:")).then(|| {
+        CliError::failed(format!("{} is a Kubernetes resource, which does not show all settings of a broker", path.display()))
+            .hint("leave out --properties and run check or dry-run with -b BROKER:PORT and --zookeeper HOST:PORT, in a pod if necessary")
+            .hint("or copy the file of each broker: `kubectl exec POD -- cat FILE`; Strimzi has it in /tmp/strimzi.properties")
+    })
 }
 
 fn unreadable(error: ReadError) -> CliError {

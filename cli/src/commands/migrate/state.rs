@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
+use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::folder::is_before_migration;
 use kr_migrate::model::Model;
 use kr_migrate::phase::{Facts, Health, Node, Quorum, ZooKeeper};
@@ -266,14 +267,11 @@ async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result
     }
     let listed = cluster.brokers.into_iter().map(|broker| (Some(broker.id), broker.address)).collect();
     let mut nodes = nodes::versions(client, listed).await;
-    let is_old = |node: &&KafkaNode| node.mode() == Mode::ZooKeeper;
-    let answered = nodes.iter().filter_map(|node| node.seen.as_ref().ok());
-    let old: Vec<NodeId> = answered.filter(is_old).filter_map(|node| node.id).collect();
-    let mut settings = nodes::settings(client, &old).await;
-    for node in nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()) {
-        node.cluster_id = cluster.cluster_id.clone();
-        node.settings = node.id.and_then(|id| settings.remove(&id));
-    }
+    let mut answered: Vec<&mut KafkaNode> =
+        nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();
+    answered.iter_mut().for_each(|node| node.cluster_id.clone_from(&cluster.cluster_id));
+    answered.retain(|node| depth == Depth::Everything || node.mode() == Mode::ZooKeeper);
+    nodes::add_settings(client, answered, (depth == Depth::PhaseOnly).then_some(&[PROTOCOL_VERSION])).await;
     let mut health = None;
     if depth == Depth::Everything {
         let responding = nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();

@@ -6,6 +6,7 @@ use std::time::Duration;
 use kr_migrate::phase::{
     self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, unmet_condition,
 };
+use kr_migrate::runbook::{Route, RoutePosition};
 use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
@@ -16,6 +17,7 @@ use tokio::time::Instant;
 use super::finding::SkippedChecks;
 use super::folder::{PLAN, ROLLBACK};
 use super::inputs::{InputArgs, Inputs};
+use super::route::write_route;
 use super::state::StateReader;
 use crate::commands::prelude::*;
 
@@ -91,6 +93,10 @@ impl NodeRow {
     }
 }
 
+fn is_about_release(trouble: &Trouble) -> bool {
+    ["V01", "V02"].contains(&trouble.check)
+}
+
 fn write_trouble(trouble: &Trouble, page: &mut Page) {
     page.line(&format!("{} {}: {}", trouble.urgency.name().to_uppercase(), trouble.check, trouble.what));
     page.line(&format!("  {}", trouble.remedy));
@@ -109,6 +115,8 @@ struct Status {
     next: String,
     /// Brokers that the phase waits for, or that are still in ZooKeeper mode.
     brokers_to_come: Vec<i32>,
+    /// Position on the way to Kafka 4; null if only the phase was read.
+    route: Option<Route>,
     dual_write: Option<DualWrite>,
     /// Problems, worst first.
     troubles: Vec<Trouble>,
@@ -131,6 +139,17 @@ impl Status {
         };
         let in_folder = inputs.folder.as_ref().zip(assessment.next_goal);
         let script_step = in_folder.map(|(open, goal)| script_step(&open.folder.path, goal));
+        let route = facts.verdict.as_ref().map(|_| inputs.route());
+        let is_upgrade_next = route.as_ref().is_some_and(|route| match route.position {
+            RoutePosition::UpgradeToKafka3 => {
+                assessment.next_goal.is_none() && assessment.troubles.iter().any(is_about_release)
+            }
+            RoutePosition::UpgradeToKafka4 => {
+                assessment.next_goal.is_none() && assessment.troubles.is_empty()
+            }
+            RoutePosition::Migration | RoutePosition::Done => false,
+        });
+        let upgrade = is_upgrade_next.then(|| "follow the route below".to_owned());
         let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
         let skipped =
             facts.verdict.as_ref().zip(last_step).map(|(verdict, last)| SkippedChecks::of(verdict, last));
@@ -138,7 +157,8 @@ impl Status {
             phase: assessment.phase.map(Phase::letter),
             name: assessment.phase.map(Phase::name),
             meaning: assessment.phase.map(meaning),
-            next: script_step.unwrap_or_else(|| assessment.next.clone()),
+            route,
+            next: upgrade.or(script_step).unwrap_or_else(|| assessment.next.clone()),
             brokers_to_come: assessment.brokers_to_come.iter().copied().collect(),
             dual_write: assessment.dual_write,
             troubles: assessment.troubles.clone(),
@@ -162,6 +182,7 @@ impl Status {
         page.fields([
             ("phase", phase),
             ("next", or_none(self.next.clone())),
+            ("route", self.route.as_ref().map_or("-", |route| route.position.describe()).to_owned()),
             ("brokers missing", or_none(comma_separated(&self.brokers_to_come))),
             ("dual write", or_none(dual_write)),
         ]);
@@ -169,6 +190,7 @@ impl Status {
             page.gap();
             write_trouble(trouble, page);
         }
+        self.route.iter().for_each(|route| write_route(route, page));
         if !self.nodes.is_empty() {
             page.gap();
             page.table(&nodes(&self.nodes));
@@ -251,7 +273,8 @@ async fn show_once(
     let facts = reader.read_with_verdict(inputs, context).await?;
     let assessment = assess(&facts);
     let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]))?;
-    if let Some(outage) = reader.outage.take() {
+    // After the migration, ZooKeeper is stopped as planned.
+    if let Some(outage) = reader.outage.take().filter(|_| !inputs.facts().is_migration_over()) {
         return Err(outage);
     }
     let is_troubled = assessment.troubles.iter().any(|trouble| trouble.urgency < Urgency::Notice);

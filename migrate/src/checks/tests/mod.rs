@@ -20,7 +20,7 @@ use crate::convert::Settings;
 use crate::model::Model;
 use crate::source::certificates::Certificate;
 use crate::source::disks::Disk;
-use crate::source::kafka::KafkaNode;
+use crate::source::kafka::{KafkaNode, RunningConfig};
 use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::texts::Text;
@@ -150,7 +150,7 @@ fn every_check_has_a_case() {
 /// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
-    let groups = [("V", 10), ("Q", 18), ("B", 34), ("T", 21), ("C", 18), ("F", 7), ("S", 13), ("O", 14)];
+    let groups = [("V", 12), ("Q", 19), ("B", 36), ("T", 21), ("C", 18), ("F", 7), ("S", 13), ("O", 15)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
     assert_eq!(all().map(|check| check.id.to_owned()).collect::<Vec<_>>(), wanted.collect::<Vec<_>>());
@@ -380,4 +380,29 @@ fn broker_with_only_replicas_of_deleted_topics_is_not_awaited() {
     let is_awaited =
         |changes: &[(&str, &str)]| Model::read(&tree(changes)).brokers_with_replicas().contains(&3);
     assert!(is_awaited(&[topic]) && !is_awaited(&[topic, ("/admin/delete_topics/going", "")]));
+}
+
+#[test]
+fn upgrades_after_the_migration_are_no_blockers() {
+    let mut world = World::with(|world| world.files[0].set("broker.rack", "new", None));
+    for (migration, is_reported) in [(1, true), (3, false)] {
+        world.log = log(1, 0, vec![level(27), state(migration)]);
+        assert_eq!(["V03", "B35"].map(|id| !world.ask(id).is_empty()), [is_reported; 2]);
+    }
+}
+
+#[test]
+fn listener_without_a_host_matches_any_registered_host() {
+    let files = files::files("authorizer.class.name=x\nlisteners=PLAINTEXT://:9092", "");
+    assert_eq!(World::with(|world| world.files = files.into()).ask("B35"), []);
+}
+
+#[test]
+fn running_release_is_compared_with_the_files_for_the_migration() {
+    let mut world = World::with(|world| world.files[0].set("inter.broker.protocol.version", "3.9", None));
+    for (version, is_rejected) in [("3.8-IV0", true), ("3.9-IV0", false)] {
+        let (file, default_protocol) = (world.files[0].clone(), Some(version.to_owned()));
+        world.nodes[0].running = Some(RunningConfig { file, dynamic: Default::default(), default_protocol });
+        assert_eq!(["V02", "B21"].map(|id| !world.ask(id).is_empty()), [is_rejected; 2]);
+    }
 }

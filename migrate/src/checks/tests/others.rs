@@ -14,7 +14,7 @@ use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
-use crate::source::kafka::{KafkaLogDir, KafkaNode};
+use crate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, RunningConfig};
 use crate::source::logs::FaultKind;
 use crate::source::metadata_log::{LogBatch, MetadataLog};
 use crate::source::texts::Text;
@@ -25,6 +25,9 @@ use crate::tree::{Acl, Tree};
 type Case = (&'static str, fn(&mut World));
 
 pub(super) const FAILING: &[Case] = &[
+    ("B35", |world| run_with(world, "log.retention.hours", "8760")),
+    ("B35", |world| run_with(world, "super.users", HIDDEN)),
+    ("B36", |world| run_with(world, "log.dirs", HIDDEN)),
     ("O14", |world| {
         world.unfinished = vec![kr_kafka::finding::Symptom::of("c1", "needs ssl.keystore.location")]
     }),
@@ -156,6 +159,9 @@ pub(super) const FAILING: &[Case] = &[
 
 /// Checks that find something in every cluster that is about to migrate, and changes that make them pass.
 pub(super) const PASSING: &[Case] = &[
+    ("B35", |world| run_with(world, "log.dirs", "/d/")),
+    ("B36", |world| run_with(world, "log.dirs", "/d/")),
+    ("O15", |world| world.files[0].set("auto.create.topics.enable", "false", None)),
     ("S13", |world| use_scram(world, "username=kafka password=right")),
     ("O01", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
     ("O09", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
@@ -172,6 +178,13 @@ fn use_scram(world: &mut World, options: &str) {
     let login = format!("ScramLoginModule required {options};");
     world.files[0].set("sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256", None);
     world.files[0].set("listener.name.plaintext.scram-sha-256.sasl.jaas.config", &login, None);
+}
+
+/// Makes the broker report the settings of its file, with one change.
+fn run_with(world: &mut World, key: &str, value: &str) {
+    let mut file = world.files[0].clone();
+    file.set(key, value, None);
+    world.nodes[0].running = Some(RunningConfig { file, dynamic: BTreeMap::new(), default_protocol: None });
 }
 
 pub(super) fn log(epoch: i32, base: i64, records: Vec<MetadataRecord>) -> MetadataLog {

@@ -62,6 +62,8 @@ set_up() {                                                            # NODE HOS
 # Restarts a node with a file, and waits until it is back in service.
 roll() {                                                              # GATE NODE HOST FILE
   is_due "$1" "$2" || return 0
+  # A node that is down may have a damaged file.
+  case $verdict in 'GO (down)'*) ;; *) compare_files "$1" "$2" "$3" ;; esac
   restart_with "$2" "$3" "$4"
   wait_for_node "$1" "$2"
 }
@@ -71,6 +73,29 @@ restart_with() {                                                      # NODE HOS
   put "$1" "$2" "$3"
   restart "$1" "$2"
 }
+# Fails if the files for some nodes differ from those on their machines, which show the values that brokers hide. The
+# gates of a rollback do not compare settings, so there it runs even without such a file.
+compare_files() (                                                     # GATE NODE HOST NODE HOST ...
+  compared_gate=$1 fetched=$(mktemp -d)
+  trap 'rm -rf -- "$fetched"' EXIT
+  shift
+  while [ $# -gt 0 ]; do
+    fetch "$1" "$2" >"$fetched/$1.properties" || { progress "error: cannot read the file of $1 on $2" >&2; exit 1; }
+    grep -q . "$fetched/$1.properties" || rm -- "$fetched/$1.properties"
+    shift 2
+  done
+  for fetched_file in "$fetched"/*; do [ ! -e "$fetched_file" ] || set -- "$@" "--installed=$fetched_file"; done
+  case $compared_gate:$UNSAFE:$# in rollback-*:1:*) exit 0 ;; rollback-*) ;; *:0) exit 0 ;; esac
+  differences=$(judge check --only=B35 "$@" 2>&1) && exit 0
+  compare_code=$?
+  progress "$differences"
+  case $compared_gate:$compare_code in
+    rollback-*:3) progress 'hint: to roll back with these differences, set UNSAFE=1' >&2 ;;
+    rollback-*) progress 'warning: the files were not compared' >&2; exit 0 ;;
+  esac
+  progress 'error: the comparison of the files has failed, so the step stops before its next change' >&2
+  exit "$compare_code"
+)
 # Saves the file that a node has now under the next free number. Only the owner can read the copy.
 keep_file() {                                                         # NODE HOST
   kept_text=$(fetch "$1" "$2") kept_number=1

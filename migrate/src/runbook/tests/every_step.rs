@@ -7,8 +7,11 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
+use kr_kafka::finding::{Severity, Symptom};
+
 use super::cluster::{BrokerMode, SimulatedCluster};
 use super::*;
+use crate::checks::{self, Finding, Verdict};
 use crate::phase::{Answer, Request, assess, gate, unmet_condition};
 use crate::source::log_facts::Migration;
 
@@ -210,4 +213,16 @@ fn started_controllers_that_never_answer_are_a_problem() {
     cluster.offset = Some(-1);
     let assessment = assess(&cluster.facts());
     assert_eq!((assessment.troubles[0].check, assessment.next_goal), ("M06", None));
+}
+
+#[test]
+fn broker_that_does_not_report_its_settings_closes_the_gate() {
+    let check = checks::all().find(|check| check.id == checks::NOT_COMPARED).expect("it exists");
+    for (severity, answer) in [(Severity::Warning, Answer::Go), (Severity::Error, Answer::Wait)] {
+        let findings =
+            vec![Finding { check, symptom: Symptom::of("broker 1", "").at(severity), waived: None }];
+        let mut facts = SimulatedCluster::default().facts();
+        facts.verdict = Some(Verdict { findings, ..Verdict::default() });
+        assert_eq!(gate(&facts, &assess(&facts), &Request::new(Goal::Controllers)).answer, answer);
+    }
 }

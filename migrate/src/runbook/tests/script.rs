@@ -347,3 +347,23 @@ fn playbook_starts_no_detached_job() {
     let text = playbook(&plan(&cluster_of(&made(""), None)));
     assert!(text.contains("step: \"final\"") && !text.contains("async:"), "{text}");
 }
+
+#[test]
+fn installed_file_with_other_settings_stops_the_restart() {
+    const FUNCTIONS: &str = r#"fetch() { echo super.users=User:new; }
+        kr() { case "$*" in *--installed=*/broker-1.properties*) return "$CODE" ;; esac; }"#;
+    let files = made("");
+    let forward = plan(&cluster_of(&files, None));
+    let back = rollback(&cluster_of(&files, None), Stage::Kraft).expect("there is a way back");
+    for (runbook, step, variables, continues) in [
+        (&forward, "controllers", "CODE=3", false),
+        (&forward, "brokers", "CODE=3 UNSAFE=1", false),
+        (&forward, "brokers", "CODE=0", true),
+        (&back, "1", "CODE=3", false),
+        (&back, "1", "CODE=3 UNSAFE=1", true),
+        (&back, "1", "CODE=1", true),
+    ] {
+        let ran = run_step(runbook, step, &format!("{variables}; {FUNCTIONS}"), &[]);
+        assert_eq!([ran.code == Some(0), ran.output.contains("starting")], [continues; 2], "{}", ran.output);
+    }
+}

@@ -5,13 +5,16 @@
 mod options;
 mod write;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
+use kr_collections::CollectMap as _;
 use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::Stage;
-use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources};
+use kr_migrate::config::effective::broker_id;
+use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources, has_begun};
 use kr_migrate::model::Model;
 use kr_text::causes::with_causes;
 use serde::Deserialize;
@@ -78,6 +81,20 @@ pub(super) struct OpenFolder {
     pub sources: Vec<Properties>,
     /// Reasons why the folder is out of date, as far as files show them.
     pub outdated: Vec<Symptom>,
+}
+
+impl OpenFolder {
+    /// Returns the generated files that `kr migrate prepare` would write again, each with the input file of its node.
+    pub fn origins(&self, model: Option<&Model>) -> BTreeMap<String, Option<String>> {
+        let is_regenerated =
+            |file: &&Properties| !has_begun(&self.sources, model) && self.folder.is_unedited(&file.name);
+        let files = self.files.iter().map(|file| &file.properties).filter(is_regenerated);
+        let origin = |file: &Properties| {
+            let source = self.sources.iter().find(|source| broker_id(source, model) == file.node_id());
+            (file.name.clone(), source.map(|source| source.name.clone()))
+        };
+        files.map(origin).collect_map()
+    }
 }
 
 /// Need of a command for running nodes.

@@ -37,6 +37,11 @@ impl Folder {
         }
     }
 
+    /// Returns true if a generated file still has its generated content.
+    pub(super) fn is_unedited(&self, name: &str) -> bool {
+        fingerprint_of(&self.path.join(name)).is_ok_and(|found| found.as_ref() == self.stored.files.get(name))
+    }
+
     /// Takes a file that is no longer generated out of use. One that the user has edited is renamed.
     ///
     /// Returns an error if the file cannot be removed.

@@ -1,0 +1,242 @@
+//! Checks that a restart changes only what the migration intends: the files of a node agree with each other, with the
+//! running broker, and with the file on its machine.
+//!
+//! [`crate::config::comparison`] decides which settings differ. This file selects the configurations to compare.
+
+use std::collections::BTreeSet;
+
+use kr_collections::{CollectMap as _, OrderBy as _};
+use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::properties::{Properties, keys};
+
+use super::registered_settings::{acls_without_authorizer, differences_from_registration};
+use super::software::Software;
+use super::{Check, Facts, Input, Rule, registered, some};
+use crate::config::canonical::canonical_key;
+use crate::config::comparison::{Comparison, IntendedChanges, compare};
+use crate::config::effective::{DynamicConfig, EffectiveConfig, NodeMode, broker_id, encoder_secrets};
+use crate::config::principal::{NodeClient, NodeListener};
+use crate::config::rights::{ALLOW_EVERYONE, SUPER_USERS};
+use crate::config::{AUTHORIZER, FLAG, PROTOCOL_VERSION, kafka2, missing_login};
+use crate::model::Config;
+use crate::source::kafka::KafkaNode;
+use crate::timeline::Step;
+
+/// Number of the check that compares the phases of a node.
+pub(super) const PHASES_DIFFER: &str = "B33";
+/// Number of the check that compares files with the cluster.
+pub(super) const DIFFERS_FROM_CLUSTER: &str = "B35";
+/// Number of the check that names what was not compared.
+pub(crate) const NOT_COMPARED: &str = "B36";
+
+/// Returns true if a finding closes a gate. Kafka migrates a node whose phases differ, but a restart would change it.
+pub fn closes_gate(check: &str, severity: Severity, fail_on: Severity) -> bool {
+    severity >= fail_on || check == PHASES_DIFFER
+}
+
+const fn rule(step: Step, judge: fn(&Facts<'_>) -> Vec<Symptom>) -> Rule {
+    Rule { step, needs: &[Input::Properties], reference: "KafkaConfig", judge }
+}
+
+pub(super) const CHECKS: &[Check] = &[
+    Check {
+        id: PHASES_DIFFER,
+        severity: Severity::Error,
+        title: "the files of a node for different phases give it different settings: the gates stay closed",
+        fix: "use the same values in all of them; change settings before or after the migration",
+        rule: rule(Step::Kraft, |facts| Drift::of(facts).between_phases),
+    },
+    Check {
+        id: DIFFERS_FROM_CLUSTER,
+        severity: Severity::Blocker,
+        title: "a file differs from what the node runs with: the next restart would change these settings",
+        fix: "use a current copy of the node's file, with the --override options of its service; to change a setting, \
+            restart the node with it first, or waive this finding",
+        rule: rule(Step::Prepare, |facts| Drift::of(facts).from_cluster),
+    },
+    Check {
+        id: NOT_COMPARED,
+        severity: Severity::Warning,
+        title: "settings that were not compared with the running brokers",
+        fix: "plan.sh compares them with the files on the machines; without it, specify fresh copies with --installed",
+        rule: rule(Step::Prepare, |facts| Drift::of(facts).not_compared),
+    },
+];
+
+/// Results of the three checks, which report each setting of a node once.
+#[derive(Default)]
+struct Drift {
+    between_phases: Vec<Symptom>,
+    from_cluster: Vec<Symptom>,
+    not_compared: Vec<Symptom>,
+}
+
+/// All configurations of one node.
+struct NodeConfigs<'a> {
+    id: i32,
+    /// The input file of a folder, then the files in the order of the phases.
+    files: Vec<Properties>,
+    /// Position of the first phase in `files`.
+    first_phase: usize,
+    installed: Option<Properties>,
+    running: Option<Properties>,
+    node: Option<&'a KafkaNode>,
+    stored: DynamicConfig,
+    dynamic: Config,
+}
+
+impl<'a> NodeConfigs<'a> {
+    fn of(facts: &Facts<'a>, id: i32, software: &Software) -> Self {
+        let model = facts.zookeeper.map(|(_, model)| model);
+        let node = facts.nodes.iter().find(|node| node.id.is_some_and(|own| own.0 == id));
+        let line = node.and_then(KafkaNode::release_line).or(software.line);
+        let as_read = |file: &Properties| {
+            if line.is_some_and(|line| line.0 < 3) { kafka2::upgraded(file) } else { file.clone() }
+        };
+        let own = |files: &[Properties]| -> Vec<Properties> {
+            files.iter().filter(|file| broker_id(file, model) == Some(id)).map(as_read).collect()
+        };
+        let mut phases = own(facts.properties);
+        phases.order_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
+        // The input file of a controller is incomplete.
+        let sources: Vec<Properties> = own(facts.sources).into_iter().filter(Properties::is_broker).collect();
+        let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
+        let stored = model.map(|model| DynamicConfig::of(model, Some(id), &secrets)).unwrap_or_default();
+        let reported = node.and_then(|node| node.running.as_ref());
+        let of_broker = reported.into_iter().flat_map(|running| running.dynamic.clone());
+        let dynamic =
+            of_broker.chain(stored.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let mut running = reported.map(|running| as_read(&running.file));
+        let protocol = node.and_then(|node| node.settings.as_ref()?.get(PROTOCOL_VERSION));
+        if let (Some(running), Some(protocol), Some((3, 9))) = (&mut running, protocol, line) {
+            running.set(PROTOCOL_VERSION, protocol, None);
+        }
+        Self {
+            id,
+            first_phase: sources.len(),
+            files: [sources, phases].concat(),
+            installed: own(facts.installed).pop(),
+            dynamic: dynamic.collect_map(),
+            running,
+            node,
+            stored,
+        }
+    }
+}
+
+impl Drift {
+    fn of(facts: &Facts<'_>) -> Self {
+        if facts.is_migration_over() {
+            return Self::default();
+        }
+        let model = facts.zookeeper.map(|(_, model)| model);
+        let ids: BTreeSet<i32> = facts.properties.iter().filter_map(|file| broker_id(file, model)).collect();
+        let (controllers, software) = (controller_principals(facts), Software::of(facts));
+        let mut drift = Self::default();
+        // Settings that come from the brokers need no comparison with them.
+        for id in ids.iter().filter(|_| !facts.has_live_properties) {
+            let configs = NodeConfigs::of(facts, *id, &software);
+            drift.compare(
+                &configs,
+                &IntendedChanges { dynamic: &configs.dynamic, controllers: controllers.as_ref() },
+            );
+            drift
+                .not_compared
+                .extend(configs.running.as_ref().and_then(|_| unverified_login(&configs.files[0])));
+            if configs.running.is_none() && configs.files[0].is_broker() {
+                drift.compare_with_zookeeper(facts, &configs);
+            }
+        }
+        for file in facts.installed {
+            match broker_id(file, model) {
+                Some(id) if ids.contains(&id) => {}
+                Some(id) => drift
+                    .from_cluster
+                    .push(Symptom::of(&file.name, format!("belongs to node {id}, which has no other file"))),
+                None => drift.not_compared.push(Symptom::of(&file.name, "the id of its node is unknown")),
+            }
+        }
+        drift
+    }
+
+    fn compare(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
+        let (mut reported, mut unknown) = (BTreeSet::new(), BTreeSet::new());
+        let mut report = |file: &Properties, comparison: Comparison, place: &str| -> Vec<Symptom> {
+            let new = comparison
+                .differences
+                .into_iter()
+                .filter(|difference| reported.insert(difference.key.clone()));
+            new.map(|difference| Symptom::of(&file.name, difference.describe(place))).collect()
+        };
+        for file in &configs.files {
+            if let Some(running) = &configs.running {
+                let mut comparison = compare([file, running], intended);
+                let of_image =
+                    comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
+                unknown.extend(of_image.map(|difference| difference.key));
+                unknown.extend(comparison.unknown.drain(..));
+                self.from_cluster.extend(report(file, comparison, "on the running broker"));
+            }
+            if let Some(installed) = &configs.installed {
+                self.from_cluster.extend(report(
+                    file,
+                    compare([file, installed], intended),
+                    "in the installed file",
+                ));
+            }
+        }
+        for pair in configs.files[configs.first_phase..].windows(2) {
+            let comparison = compare([&pair[1], &pair[0]], intended);
+            self.between_phases.extend(report(&pair[1], comparison, &format!("in {}", pair[0].name)));
+        }
+        unknown.retain(|key| configs.installed.is_none() && !reported.contains(key));
+        if !unknown.is_empty() {
+            let evidence =
+                format!("hidden by the broker, or not known here: {}", Vec::from_iter(unknown).join(", "));
+            self.not_compared.push(Symptom::of(&configs.files[0].name, evidence));
+        }
+    }
+
+    /// Uses what ZooKeeper shows about a broker that did not report its settings.
+    fn compare_with_zookeeper(&mut self, facts: &Facts<'_>, configs: &NodeConfigs<'_>) {
+        const FIX: &str =
+            "specify the brokers with -b or -c, and a user that has DescribeConfigs on the cluster";
+        let (id, file) = (configs.id, &configs.files[0]);
+        let is_registered = facts.zookeeper.is_some_and(|(_, model)| registered(model).contains(&id));
+        if configs.node.is_some() || facts.has_asked_brokers && is_registered {
+            let symptom = Symptom::of(format!("broker {id}"), "did not report its settings");
+            self.not_compared.push(symptom.at(Severity::Error).with_fix(FIX));
+        }
+        let Some((tree, model)) = facts.zookeeper else { return };
+        let effective = EffectiveConfig::of(file, &configs.stored, NodeMode::ZooKeeper).running;
+        let differences = differences_from_registration(&effective, id, tree, model);
+        self.from_cluster
+            .extend((!differences.is_empty()).then(|| Symptom::of(&file.name, some(differences))));
+        self.from_cluster.extend(acls_without_authorizer(file, model));
+    }
+}
+
+/// Names a login in a JAAS file, which no broker reports. S13 verifies those of SCRAM.
+fn unverified_login(file: &Properties) -> Option<Symptom> {
+    let mechanism = Some(file.inter_broker_mechanism()).filter(|name| !name.starts_with("SCRAM-"))?;
+    missing_login(file, NodeListener::InterBroker)?;
+    let symptom = Symptom::of(&file.name, format!("the {mechanism} login in the JAAS file"));
+    Some(symptom.with_fix("make sure that your copy of the JAAS file is current"))
+}
+
+/// Returns true if the image of a container may have added a setting, or used its variable for itself.
+fn may_be_from_image(file: &Properties, key: &str) -> bool {
+    let is_set = file.entries().any(|(own, _)| canonical_key(own) == key);
+    let is_access = [AUTHORIZER, SUPER_USERS, ALLOW_EVERYONE].contains(&key);
+    file.variables().is_some() && !is_access && (!is_set || !keys::is_known(key))
+}
+
+/// Returns the principals that the controllers have on the brokers, if all are known.
+fn controller_principals(facts: &Facts<'_>) -> Option<BTreeSet<String>> {
+    let broker = facts.jaas.with_logins(facts.broker_files().last()?);
+    let principal = |file: &Properties| {
+        let file = facts.jaas.with_logins(file);
+        NodeClient::new(&file, NodeListener::InterBroker).principal_on(&broker).name().map(str::to_owned)
+    };
+    facts.controller_files().map(principal).collect::<Option<BTreeSet<_>>>().filter(|names| !names.is_empty())
+}

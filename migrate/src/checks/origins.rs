@@ -1,0 +1,43 @@
+//! Makes findings about generated files name the input files, which are the ones that the operator edits.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::drift::PHASES_DIFFER;
+use super::{Finding, Verdict, Waiver};
+
+/// Checks whose findings are solved in the generated files, or by an option.
+const OF_GENERATED_FILES: [&str; 3] = [PHASES_DIFFER, "O13", "O14"];
+
+impl Verdict {
+    /// Renames files in the findings, and removes the repetitions. Waivers can name either file.
+    ///
+    /// `origins` has the generated files without edits, each with the input file of its node. A controller that was derived
+    /// from a broker has none.
+    pub fn with_origins(mut self, origins: &BTreeMap<String, Option<String>>, waivers: &[Waiver]) -> Self {
+        let inputs = || origins.iter().filter_map(|(generated, input)| Some((generated, input.as_ref()?)));
+        for finding in
+            self.findings.iter_mut().filter(|finding| !OF_GENERATED_FILES.contains(&finding.check.id))
+        {
+            for text in [&mut finding.symptom.subject, &mut finding.symptom.evidence] {
+                let named: Vec<_> = inputs().filter(|(generated, _)| text.contains(*generated)).collect();
+                named.into_iter().for_each(|(generated, input)| *text = text.replace(generated, input));
+            }
+            let waiver = waivers.iter().find(|waiver| waiver.accepts(finding.check.id, &finding.symptom));
+            finding.waived = finding.waived.take().or(waiver.map(|waiver| waiver.reason.clone()));
+        }
+        let fact =
+            |finding: &Finding| (finding.check.id, finding.severity(), finding.symptom.evidence.clone());
+        let of_inputs = self
+            .findings
+            .iter()
+            .filter(|finding| inputs().any(|(_, input)| *input == finding.symptom.subject));
+        let (of_inputs, mut seen): (BTreeSet<_>, _) = (of_inputs.map(fact).collect(), BTreeSet::new());
+        self.findings.retain(|finding| {
+            let is_inherited =
+                origins.get(&finding.symptom.subject) == Some(&None) && of_inputs.contains(&fact(finding));
+            !is_inherited
+                && seen.insert((fact(finding), finding.symptom.subject.clone(), finding.waived.is_some()))
+        });
+        self
+    }
+}
