@@ -57,7 +57,7 @@ def java(version, *options, jars=()):
     """Returns the `java` command for a Kafka version and further jars. The caller appends the main class and its arguments."""
     classes = ":".join([str(CACHE / f"tools-{version}"), str(CACHE / f"kafka-{version}" / "*"), *map(str, jars)])
     logs = pathlib.Path(__file__).parent.parent / "apache"
-    if version.startswith("3."):
+    if version.startswith(("2.", "3.")):
         logging = [f"-Dlog4j.configuration=file:{logs}/log4j.properties", "-Dkr.level=ERROR"]
     else:
         logging = [f"-Dlog4j2.configurationFile={logs}/log4j2.properties"]

@@ -4,21 +4,17 @@ The folder of `kr migrate prepare` is used as it is: only `ssh` and `scp` are re
 rollback take the credentials from a properties file, the second attempt from a context.
 """
 
-import contextlib
 import json
-import subprocess
 import sys
-import threading
 import time
 import unittest
 
 from runbook import SshOperator
 from secured_cluster import BROKERS, MACHINES, PASSWORDS, SecuredCluster
+from steady_producer import producing
 from waiting import until
 
 YEAR_MS = "31536000000"
-# Seconds between two records of the producer.
-PRODUCE_EVERY = 0.2
 
 
 class SecureMigrationSuite(unittest.TestCase):
@@ -60,33 +56,6 @@ class SecureMigrationSuite(unittest.TestCase):
         self.assertEqual([], [row for row in self.migrate("check") if row["severity"] in ("error", "blocker")])
         self.check_clients()
 
-    @contextlib.contextmanager
-    def producing(self):
-        """Writes numbers until the block ends, and checks that the topic has each of them once, in order."""
-        command = self.cluster.command("produce", "events", "--timeout", "5m", user="shop")
-        producer = subprocess.Popen(command, env=self.cluster.env, stdin=subprocess.PIPE, bufsize=0)
-        numbers, has_ended = [], threading.Event()
-
-        def write():
-            while not has_ended.wait(PRODUCE_EVERY):
-                numbers.append(str(len(numbers)))
-                producer.stdin.write(f"{numbers[-1]}\n".encode())
-
-        writer = threading.Thread(target=write)
-        writer.start()
-        with producer:
-            self.addCleanup(producer.kill)
-            try:
-                yield
-            except BaseException:
-                producer.kill()
-                raise
-            finally:
-                has_ended.set()
-                writer.join()
-        self.assertEqual(0, producer.returncode)
-        self.assertEqual(numbers, self.cluster.admin("consume", "events").stdout.decode().split())
-
     def retention(self):
         """Returns the default retention that each broker applies."""
         configs = lambda node: self.cluster.admin("broker", "config", "get", node, "--all", "-o", "json").stdout
@@ -118,7 +87,7 @@ class SecureMigrationSuite(unittest.TestCase):
         layout = ["--voters", cluster.voters, "--controller-dir", cluster.controller_dir]
         self.prepare(*sources, *layout, "--command-config", cluster.home / "admin.properties")
         self.check_phase("zookeeper")
-        with self.producing():
+        with producing(self, cluster):
             self.run_steps("plan.sh", "zookeeper", "controllers", "brokers", "dual-write")
             self.check_phase("dual-write")
             self.migrate("verify")

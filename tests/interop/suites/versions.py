@@ -17,10 +17,11 @@ SERIALIZERS: dict[str, list[str]] = _TABLES["serializers"]
 TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
+OLDEST: str = _TABLES["upgrade"]["oldest"]
 TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
 STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
 SPRING_BOOT: str = _TABLES["spring"]["boot"]
 
 if __name__ == "__main__":
-    print(*sorted({*TOOLS, *BROKERS}))
+    print(*sorted({*TOOLS, *BROKERS, *([] if SHORT else [OLDEST])}))
