@@ -142,7 +142,7 @@ fn malformed<E: fmt::Display>(codec: Codec) -> impl FnOnce(E) -> CompressionErro
 /// Reads a decoder to its end, or up to one byte more than the limit.
 fn drain(codec: Codec, decoder: impl Read, limit: usize) -> Result<Vec<u8>, CompressionError> {
     let mut output = Vec::new();
-    decoder.take(limit as u64 + 1).read_to_end(&mut output).map_err(malformed(codec))?;
+    decoder.take((limit as u64).saturating_add(1)).read_to_end(&mut output).map_err(malformed(codec))?;
     if output.len() > limit {
         return Err(CompressionError::TooLarge { codec, limit });
     }
