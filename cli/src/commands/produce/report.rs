@@ -181,6 +181,10 @@ async fn failure(record: &FailedRecord, limits: Option<&mut SizeLimits>) -> Fail
     };
     let failure = Failure::of(origin.to_string(), error);
     match error.code().filter(|_| !matches!(**error, kr_client::Error::Unconfirmed(_))) {
+        Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {
+            Failure { message: format!("{origin}: {}", failure.message), ..failure }
+                .hint("raise that client property, or try -z zstd")
+        }
         Some(ErrorCode::MESSAGE_TOO_LARGE) => {
             let limit = if let Some(limits) = limits { limits.of(&size.topic).await } else { None };
             let hint = limit.map(|limit| limit_hint(size, limit)).or(failure.hint);

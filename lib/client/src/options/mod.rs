@@ -65,6 +65,8 @@ pub struct Options {
     pub request_timeout: Duration,
     /// `socket.connection.setup.timeout.ms`.
     pub connect_timeout: Duration,
+    /// `max.request.size`: maximum size of a Produce request in bytes, if there is one.
+    pub request_max_bytes: Option<usize>,
     /// `retry.backoff.ms`: pause before the first retry. Doubles up to [`Options::retry_backoff_max`].
     pub retry_backoff: Duration,
     /// `retry.backoff.max.ms`.
@@ -93,6 +95,7 @@ impl Default for Options {
             deadline: Deadline::default(),
             request_timeout: Duration::from_secs(10),
             connect_timeout: Duration::from_secs(5),
+            request_max_bytes: None,
             retry_backoff: Duration::from_millis(50),
             retry_backoff_max: Duration::from_secs(1),
             frame_max_bytes: 128 * 1024 * 1024,

@@ -123,6 +123,10 @@ const TABLE: &[Property] = &[
     row("client.rack", &[], "read from replicas in this rack", |o, _, v| { o.rack = filled(v); Ok(()) }),
     row("request.timeout.ms", &["socket.timeout.ms"], "maximum time for one request", |o, _, v| millis(&mut o.request_timeout, v)),
     row("default.api.timeout.ms", &[], "maximum time for one call with all its retries", |o, _, v| millis(&mut o.timeout, v)),
+    row("max.request.size", &[], "maximum size of a Produce request in bytes", |o, _, v| {
+        o.request_max_bytes = Some(v.trim().parse().ok().filter(|bytes| *bytes > 0).ok_or(InvalidValue::Wanted("a number of bytes"))?);
+        Ok(())
+    }),
     row("retry.backoff.ms", &[], "first pause between retries", |o, _, v| millis(&mut o.retry_backoff, v)),
     row("retry.backoff.max.ms", &[], "longest pause between retries", |o, _, v| millis(&mut o.retry_backoff_max, v)),
     row("socket.connection.setup.timeout.ms", &[], "maximum time to connect", |o, _, v| millis(&mut o.connect_timeout, v)),

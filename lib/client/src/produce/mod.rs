@@ -1,11 +1,12 @@
 //! Producer: batches records by partition and retries them when leaders change. With idempotence, each record is
 //! written once.
 //!
-//! A single task owns all state ([`sender`]). Callers pass records to it and receive a [`Delivery`] for each. A
-//! partition has at most one pending batch, which keeps the records in order; the records for the next batch are
-//! collected in the meantime. A record that makes no progress fails after [`ProducerOptions::delivery_timeout`],
+//! A single task owns all state ([`sender`]). Callers pass records to it and receive a [`Delivery`] for each. With
+//! idempotence, a partition has up to five full batches in flight, and otherwise one, which keeps the records in
+//! order. A record that makes no progress fails after [`ProducerOptions::delivery_timeout`],
 //! whether the partition has no leader, the topic no metadata, or the producer no id.
 
+mod batch;
 mod batch_writer;
 mod partition;
 pub mod partitioner;
@@ -14,6 +15,7 @@ mod sender;
 mod spread;
 mod transaction;
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -26,12 +28,16 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::Client;
+use crate::admin::TopicPartition;
 use crate::error::Error;
+use crate::pool::ConnectionUse;
 use crate::records::NewRecord;
+use crate::routing::Route;
 
 use partitioner::Partitioner;
 use transaction::TransactionState;
 
+pub use batch::{BatchResult, EncodedBatch, Sequence};
 pub use batch_writer::{BatchWriter, WriteResult};
 pub use transaction::Transaction;
 
@@ -73,8 +79,6 @@ pub struct ProducerOptions {
     pub codec: Codec,
     /// `batch.size`: maximum size of a batch in bytes before compression.
     pub batch_max_bytes: usize,
-    /// `max.request.size`: maximum size of the batches in a request in bytes.
-    pub request_max_bytes: usize,
     /// `linger.ms`: time that a batch waits for more records.
     pub linger: Duration,
     /// Maximum number of pending requests per broker.
@@ -96,7 +100,6 @@ impl Default for ProducerOptions {
             partitioner: Partitioner::default(),
             codec: Codec::None,
             batch_max_bytes: 512 * 1024,
-            request_max_bytes: 4 * 1024 * 1024,
             linger: Duration::ZERO,
             in_flight_max: 5,
             buffer_bytes: 64 * 1024 * 1024,
@@ -159,6 +162,7 @@ struct DeliverySender {
 #[derive(Debug)]
 enum Command {
     Send(PendingRecord),
+    SendBatch(EncodedBatch),
     Flush(oneshot::Sender<()>),
     Abandon(oneshot::Sender<()>),
 }
@@ -198,6 +202,20 @@ impl Producer {
         Ok(Delivery(answer))
     }
 
+    /// Passes a batch to a producer without a transaction. Its partition must get no single records.
+    ///
+    /// The caller owns the sequence, so another process can continue it, and also limits the batches that wait. After
+    /// a failure, all later batches of the partition fail too, so that it has no gap.
+    pub async fn send_batch(&self, batch: EncodedBatch) -> Result<(), Error> {
+        if let Err(error) = kr_wire::batch::Batch::parse(&batch.bytes) {
+            return Err(Error::Records {
+                what: format!("write to {}", batch.partition),
+                reason: error.to_string(),
+            });
+        }
+        self.commands.send(Command::SendBatch(batch)).await.map_err(|_| Error::Closed("the producer"))
+    }
+
     /// Waits until all records passed so far are acknowledged or have failed.
     pub async fn flush(&self) -> Result<(), Error> {
         let (done, flushed) = oneshot::channel();
@@ -212,5 +230,25 @@ impl Producer {
         let closed = || Error::Closed("the producer");
         self.commands.send(Command::Abandon(done)).await.map_err(|_| closed())?;
         ended.await.map_err(|_| closed())
+    }
+}
+
+impl Client {
+    /// Starts to connect to the leaders of partitions, so that the first batches for them need not wait for it.
+    pub fn prepare_to_produce(&self, partitions: &[TopicPartition]) {
+        let leader = |key: &TopicPartition| Some(self.view().leader(&key.topic, key.partition)?.0);
+        for leader in partitions.iter().filter_map(leader).collect::<BTreeSet<_>>() {
+            let client = self.clone();
+            // The producer repeats a failed attempt, and reports its error.
+            tokio::spawn(
+                async move { drop(client.reach(Route::Broker(leader), ConnectionUse::Produce).await) },
+            );
+        }
+    }
+
+    /// Requests a new producer id, and returns its first sequence.
+    pub async fn new_sequence(&self) -> Result<Sequence, Error> {
+        let identity = request::identify(self, "get a producer id", None).await?;
+        Ok(Sequence { producer: identity.id, epoch: identity.epoch, number: 0 })
     }
 }

@@ -61,12 +61,14 @@ pub(super) struct FailedAttempt {
     pub error: Arc<Error>,
     /// True if the broker may have written the batch despite the error.
     pub may_be_written: bool,
+    /// Response for the partition, if there was one.
+    pub response: Option<Box<ProducePartitionResponse>>,
 }
 
 impl FailedAttempt {
     /// Describes a failure before the request was sent.
     pub fn before_sending(error: Error) -> Self {
-        Self { error: Arc::new(error), may_be_written: false }
+        Self { error: Arc::new(error), may_be_written: false, response: None }
     }
 
     /// Describes a failure of the request, or an error code in its response.
@@ -85,7 +87,7 @@ impl FailedAttempt {
             ),
             _ => true,
         };
-        Self { error: Arc::new(error), may_be_written }
+        Self { error: Arc::new(error), may_be_written, response: None }
     }
 }
 

@@ -4,19 +4,21 @@
 //! [`super::partition`] contains the rules for a partition, and [`crate::retry`] those for error codes.
 
 mod expiry;
+mod requests;
 mod responses;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use super::partition::{BatchRules, Identity, PartitionQueue};
-use super::request::{FailedAttempt, LeaderConnection, ProduceAttempt, ProduceResults, identify, produce};
+use super::batch::{Batch, EncodedBatch, Receivers};
+use super::partition::{Identity, PartitionQueue};
+use super::request::{FailedAttempt, LeaderConnection, ProduceResults, identify};
 use super::spread::KeylessPartitioner;
 use super::transaction::{TransactionState, add_partitions};
 use super::{Command, PendingRecord, ProducerOptions};
@@ -33,13 +35,11 @@ use crate::task_set::TaskSet;
 /// Maximum number of records to take from the queue at once.
 const DEQUEUE_MAX: usize = 4096;
 
-/// Minimum time for a request, even if its records expire earlier.
-const FLIGHT_MIN: Duration = Duration::from_millis(500);
-
 /// Result of a task.
 enum RequestResult {
     Produced {
         connection: LeaderConnection,
+        request: u64,
         keys: Vec<TopicPartition>,
         outcome: Result<ProduceResults, FailedAttempt>,
     },
@@ -84,6 +84,8 @@ struct Sender {
     refresh_at: Option<Instant>,
     is_refreshing: bool,
     flights: TaskSet<RequestResult>,
+    /// Number of Produce requests so far.
+    requests: u64,
     in_flight: BTreeMap<LeaderConnection, usize>,
     /// End of the last throttle time of each leader.
     throttled: BTreeMap<NodeId, Instant>,
@@ -111,6 +113,7 @@ pub(super) async fn run(
         refresh_at: None,
         is_refreshing: false,
         flights: TaskSet::new(),
+        requests: 0,
         in_flight: BTreeMap::new(),
         throttled: BTreeMap::new(),
         flushers: Vec::new(),
@@ -146,6 +149,16 @@ impl Sender {
     fn handle_command(&mut self, command: Command, now: Instant) {
         match command {
             Command::Send(pending) => self.enqueue(pending, now),
+            Command::SendBatch(EncodedBatch { partition, bytes, start, results }) => {
+                let batch = Batch { bytes, receivers: Receivers::Batch(partition.clone(), results) };
+                if let Some(error) = &self.broken {
+                    return batch.finish(Err(Arc::clone(error)));
+                }
+                if self.client.view().topic(&partition.topic).is_none() && !self.is_refreshing {
+                    self.want_metadata(Arc::clone(&partition.topic), Duration::ZERO);
+                }
+                self.partitions.entry(partition).or_default().push_batch(batch, start, now);
+            }
             Command::Flush(done) => self.flushers.push(done),
             Command::Abandon(done) => {
                 self.fail_permanently(&Arc::new(Error::Closed("the producer")));
@@ -194,8 +207,8 @@ impl Sender {
     fn dispatch(&mut self) -> Option<Instant> {
         let now = Instant::now();
         self.expire(now);
-        self.end_flushes();
         let wake_at = self.send_ready(now);
+        self.end_flushes();
         self.next_expiry().into_iter().fold(wake_at, earlier)
     }
 
@@ -216,13 +229,13 @@ impl Sender {
         let mut by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
         let mut is_leaderless = false;
         for (key, queue) in &mut self.partitions {
-            let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes) else { continue };
+            let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes, now) else { continue };
             if ready_at > now {
                 wake_at = earlier(wake_at, ready_at);
                 continue;
             }
             let is_added = self.scope.as_ref().is_none_or(|scope| scope.added().contains(key));
-            if !is_added || (needs_id && queue.head().is_none()) {
+            if !is_added || self.broken.is_some() || (needs_id && queue.head().is_none()) {
                 continue;
             }
             match self.client.view().leader(&key.topic, key.partition) {
@@ -233,8 +246,11 @@ impl Sender {
                         continue;
                     }
                     // A batch that is being retried must not delay other partitions.
-                    let usage =
-                        if queue.head().is_some() { ConnectionUse::Repeated } else { ConnectionUse::Produce };
+                    let usage = if queue.head().is_some_and(|head| head.attempt > 0) {
+                        ConnectionUse::Repeated
+                    } else {
+                        ConnectionUse::Produce
+                    };
                     by_connection.entry((leader, usage)).or_default().push(key.clone());
                 }
                 None => {
@@ -255,62 +271,16 @@ impl Sender {
         self.refresh_at.filter(|_| !self.is_refreshing).into_iter().fold(wake_at, earlier)
     }
 
-    /// Sends requests to a leader, up to the maximum number of pending ones.
-    fn send_requests(&mut self, connection: LeaderConnection, keys: Vec<TopicPartition>, now: Instant) {
-        let wall_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis());
-        let rules = BatchRules {
-            codec: self.options.codec,
-            max_bytes: self.options.batch_max_bytes,
-            identity: self.identity,
-            wall_ms: i64::try_from(wall_ms).unwrap_or(i64::MAX),
-            delivery_timeout: self.options.delivery_timeout,
-            is_transactional: self.scope.is_some(),
-        };
-        let mut keys = keys.into_iter().peekable();
-        while keys.peek().is_some() {
-            if self.in_flight.get(&connection).copied().unwrap_or(0) >= self.options.in_flight_max {
-                for key in keys {
-                    if let Some(queue) = self.partitions.get_mut(&key) {
-                        queue.await_turn(now);
-                    }
-                }
-                return;
-            }
-            let (mut batches, mut bytes) = (Vec::new(), 0);
-            let mut until = now + FLIGHT_MIN;
-            while bytes < self.options.request_max_bytes {
-                let Some(key) = keys.next() else { break };
-                let Some(queue) = self.partitions.get_mut(&key) else { continue };
-                let Some(batch) = queue.take(&rules) else { continue };
-                until = queue.head().map_or(until, |head| until.max(head.deadline));
-                bytes += batch.len();
-                batches.push((key, batch));
-            }
-            if batches.is_empty() {
-                return;
-            }
-            *self.in_flight.entry(connection).or_default() += 1;
-            let (client, acks, scope) = (self.client.clone(), self.options.acks, self.scope.clone());
-            self.flights.spawn(async move {
-                let keys = batches.iter().map(|(key, _)| key.clone()).collect();
-                let transactional_id = scope.as_ref().map(|scope| &*scope.id);
-                let attempt = ProduceAttempt { batches: &batches, acks, transactional_id, until };
-                let outcome = produce(&client, connection, &attempt).await;
-                RequestResult::Produced { connection, keys, outcome }
-            });
-        }
-    }
-
     fn handle_result(&mut self, completed: RequestResult) {
         match completed {
-            RequestResult::Produced { connection, keys, outcome } => {
+            RequestResult::Produced { connection, request, keys, outcome } => {
                 if let Some(count) = self.in_flight.get_mut(&connection) {
                     *count = count.saturating_sub(1);
                 }
                 if let Some(time) = outcome.as_ref().ok().and_then(|results| results.throttle) {
                     self.throttle(connection.0, time);
                 }
-                self.finish(&keys, outcome);
+                self.finish(request, &keys, outcome);
             }
             RequestResult::Identified(Ok(identity)) => {
                 self.is_identifying = false;
@@ -368,9 +338,8 @@ impl Sender {
     fn fail_all(&mut self, error: &Arc<Error>, topic: Option<&Arc<str>>) {
         for (key, queue) in &mut self.partitions {
             let is_wanted = topic.is_none_or(|topic| key.topic == *topic);
-            if is_wanted && queue.ready_at(Duration::ZERO, 0).is_some() {
-                queue.fail(error);
-                queue.fail_waiting(error);
+            if is_wanted && !queue.is_in_flight() {
+                queue.fail_all(error);
             }
         }
     }

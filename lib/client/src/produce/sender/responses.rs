@@ -19,58 +19,61 @@ use crate::retry::{self, RetryDecision, StaleCache};
 
 impl Sender {
     /// Handles the response to a request.
-    pub(super) fn finish(&mut self, keys: &[TopicPartition], outcome: Result<ProduceResults, FailedAttempt>) {
-        let produced = match outcome {
-            Ok(produced) => produced,
-            Err(failed) => {
-                for key in keys {
-                    self.refused(key, &failed, None);
-                }
-                return;
-            }
-        };
-        for broker in produced.endpoints {
+    pub(super) fn finish(
+        &mut self,
+        request: u64,
+        keys: &[TopicPartition],
+        mut outcome: Result<ProduceResults, FailedAttempt>,
+    ) {
+        for broker in outcome.iter_mut().flat_map(|produced| produced.endpoints.drain(..)) {
             self.client.view().learn_broker(broker);
         }
-        let mut answers = produced.partitions;
         for key in keys {
-            let Some(answer) = answers.remove(key) else {
-                if self.options.acks == Acks::None {
-                    self.acknowledge(key, None);
-                } else {
-                    let what = format!("write to {key}");
-                    let error = Error::Records {
-                        what,
-                        reason: "the response does not contain the partition".to_owned(),
-                    };
-                    self.refused(key, &FailedAttempt::of_request(error), None);
-                }
-                continue;
+            let result = match &mut outcome {
+                Ok(produced) => self.result_of(key, produced.partitions.remove(key)),
+                Err(failed) => Err(failed.clone()),
             };
-            match answer.error {
-                ErrorCode::NONE => self.acknowledge(key, answer.base_offset),
-                // A broker knows the offsets of only the last five batches. An older duplicate is reported without its
-                // offset.
-                ErrorCode::DUPLICATE_SEQUENCE_NUMBER
-                    if !self.partitions.get(key).is_some_and(PartitionQueue::is_part_of_unconfirmed) =>
-                {
-                    self.acknowledge(key, answer.base_offset);
-                }
-                code => {
-                    if self.fail_invalid_records(key, &answer) {
-                        continue;
-                    }
-                    let what = format!("write to {key}");
-                    let error = Error::broker(what, code, answer.error_message.as_deref());
-                    self.refused(key, &FailedAttempt::of_request(error), Some(&answer));
-                }
+            let Some(queue) = self.partitions.get_mut(key) else { continue };
+            queue.land(request, result);
+            if let Some(failed) = queue.settle(key.partition, Instant::now())
+                && !failed.response.as_ref().is_some_and(|answer| self.fail_invalid_records(key, answer))
+            {
+                self.refused(key, &failed);
             }
+        }
+        if let Some(error) = self.broken.clone() {
+            self.fail_all(&error, None);
         }
     }
 
-    fn acknowledge(&mut self, key: &TopicPartition, base_offset: Option<Offset>) {
-        if let Some(queue) = self.partitions.get_mut(key) {
-            queue.acknowledge(key.partition, base_offset, Instant::now());
+    /// Returns the base offset in the response for a partition, or its error.
+    fn result_of(
+        &self,
+        key: &TopicPartition,
+        answer: Option<ProducePartitionResponse>,
+    ) -> Result<Option<Offset>, FailedAttempt> {
+        let what = || format!("write to {key}");
+        let answer = match answer {
+            Some(answer) => answer,
+            None if self.options.acks == Acks::None => return Ok(None),
+            None => {
+                let reason = "the response does not contain the partition".to_owned();
+                return Err(FailedAttempt::of_request(Error::Records { what: what(), reason }));
+            }
+        };
+        match answer.error {
+            ErrorCode::NONE => Ok(answer.base_offset),
+            // A broker knows the offsets of only the last five batches. An older duplicate is reported without its
+            // offset.
+            ErrorCode::DUPLICATE_SEQUENCE_NUMBER
+                if !self.partitions.get(key).is_some_and(PartitionQueue::is_part_of_unconfirmed) =>
+            {
+                Ok(answer.base_offset)
+            }
+            code => {
+                let error = Error::broker(what(), code, answer.error_message.as_deref());
+                Err(FailedAttempt { response: Some(Box::new(answer)), ..FailedAttempt::of_request(error) })
+            }
         }
     }
 
@@ -87,7 +90,7 @@ impl Sender {
         };
         let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect();
         let queue = self.partitions.get_mut(key);
-        let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(blamed, Instant::now()));
+        let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(&blamed));
         if is_done && self.scope.is_some() {
             // In a transaction, the other records must not be written without them.
             self.fail_permanently(&Arc::new(Error::Closed("the producer")));
@@ -96,27 +99,18 @@ impl Sender {
     }
 
     /// Retries a batch or gives it up.
-    fn refused(
-        &mut self,
-        key: &TopicPartition,
-        failed: &FailedAttempt,
-        answer: Option<&ProducePartitionResponse>,
-    ) {
+    fn refused(&mut self, key: &TopicPartition, failed: &FailedAttempt) {
         let Some(queue) = self.partitions.get_mut(key) else { return };
-        let (error, attempt) = (&failed.error, queue.head().map_or(0, |head| head.attempt));
-        queue.note_failure(failed);
+        let (error, attempt) = (&failed.error, queue.head().map_or(0, |head| head.attempt - 1));
         if self.broken.is_some() {
             return queue.fail(error);
         }
-        let codec = self.options.codec;
         let verdict = match error.code() {
-            Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE)
-                if queue.split(codec, Instant::now()) =>
-            {
+            Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) if queue.split() => {
                 return;
             }
             Some(code @ (ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER | ErrorCode::UNKNOWN_PRODUCER_ID))
-                if queue.recover_sequence(code, codec) =>
+                if queue.recover_sequence(code) =>
             {
                 RetryDecision::Again(StaleCache::Nothing)
             }
@@ -146,7 +140,7 @@ impl Sender {
             }
             return;
         };
-        let leader = answer.map(|answer| answer.current_leader);
+        let leader = failed.response.as_ref().map(|answer| answer.current_leader);
         let mut pause = retry::pause(self.client.options(), attempt, rand::random());
         match leader.and_then(|named| Some((named.leader?, named.epoch?))) {
             Some((leader, epoch)) => {

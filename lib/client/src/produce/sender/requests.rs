@@ -1,0 +1,121 @@
+//! Packs the batches that are ready into Produce requests, within `max.request.size`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use kr_wire::error_code::ErrorCode;
+use tokio::time::Instant;
+
+use super::super::partition::BatchRules;
+use super::super::request::{LeaderConnection, ProduceAttempt, produce};
+use super::{RequestResult, Sender};
+use crate::admin::TopicPartition;
+use crate::error::Error;
+
+/// Minimum time for a request, even if its records expire earlier.
+const FLIGHT_MIN: Duration = Duration::from_millis(500);
+
+/// Size at which a request is full if `max.request.size` is not set. A larger batch is then sent alone.
+const REQUEST_BYTES: usize = 4 * 1024 * 1024;
+
+/// Upper bound for the fields of a request, and for those of each batch in it, without names.
+const FIELD_BYTES: usize = 40;
+
+impl Sender {
+    /// Sends requests to a leader, up to the maximum number of pending ones. A request has one batch per partition.
+    pub(super) fn send_requests(
+        &mut self,
+        connection: LeaderConnection,
+        keys: Vec<TopicPartition>,
+        now: Instant,
+    ) {
+        let mut ready = VecDeque::from(keys);
+        while self.in_flight.get(&connection).copied().unwrap_or(0) < self.options.in_flight_max {
+            self.requests += 1;
+            let batches = self.fill_request(&mut ready);
+            if batches.is_empty() {
+                return;
+            }
+            let mut until = now + FLIGHT_MIN;
+            for (key, _) in &batches {
+                let queue = &self.partitions[key];
+                until =
+                    queue.head().map_or(until, |head| until.max(head.since + self.options.delivery_timeout));
+                ready.extend(
+                    queue.ready_at(Duration::ZERO, self.options.batch_max_bytes, now).map(|_| key.clone()),
+                );
+            }
+            let pending = self.in_flight.entry(connection).or_default();
+            *pending += 1;
+            // The broker answers the earlier requests first, and a slow connection is no reason to give up.
+            until += self.options.delivery_timeout * (*pending as u32 - 1);
+            let (client, acks, scope) = (self.client.clone(), self.options.acks, self.scope.clone());
+            let request = self.requests;
+            self.flights.spawn(async move {
+                let keys = batches.iter().map(|(key, _)| key.clone()).collect();
+                let transactional_id = scope.as_ref().map(|scope| &*scope.id);
+                let attempt = ProduceAttempt { batches: &batches, acks, transactional_id, until };
+                let outcome = produce(&client, connection, &attempt).await;
+                RequestResult::Produced { connection, request, keys, outcome }
+            });
+        }
+        for key in ready {
+            if let Some(queue) = self.partitions.get_mut(&key).filter(|queue| !queue.is_in_flight()) {
+                queue.await_turn(now);
+            }
+        }
+    }
+
+    /// Takes the batches for one request from the first partitions. Fails records that fit into no request.
+    fn fill_request(&mut self, ready: &mut VecDeque<TopicPartition>) -> Vec<(TopicPartition, Bytes)> {
+        let wall_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis());
+        let limit = self.client.options().request_max_bytes;
+        let names =
+            self.client.options().client_id.len() + self.scope.as_ref().map_or(0, |scope| scope.id.len());
+        let (mut batches, mut bytes) = (Vec::new(), FIELD_BYTES + names);
+        while let Some(key) = ready.pop_front() {
+            let fields = FIELD_BYTES + key.topic.len();
+            let rules = BatchRules {
+                codec: self.options.codec,
+                max_bytes: self.options.batch_max_bytes,
+                fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(FIELD_BYTES + names + fields),
+                identity: self.identity,
+                wall_ms: i64::try_from(wall_ms).unwrap_or(i64::MAX),
+                is_transactional: self.scope.is_some(),
+            };
+            let Some(queue) = self.partitions.get_mut(&key) else { continue };
+            if self.options.idempotent && self.identity.is_none() && queue.head().is_none() {
+                continue;
+            }
+            let Some(size) = queue.prepare(&rules) else { continue };
+            if size > rules.fitting_bytes {
+                if !queue.is_in_flight() {
+                    let reason = format!(
+                        "a record of {size} bytes does not fit into max.request.size={}",
+                        limit.unwrap_or(0)
+                    );
+                    let error = Arc::new(Error::broker(
+                        format!("write to {key}"),
+                        ErrorCode::MESSAGE_TOO_LARGE,
+                        Some(&reason),
+                    ));
+                    queue.fail(&error);
+                    if self.scope.is_some() {
+                        self.fail_permanently(&error);
+                    }
+                    ready.push_front(key);
+                }
+                continue;
+            }
+            bytes += fields + size;
+            if bytes > limit.unwrap_or(REQUEST_BYTES) && !batches.is_empty() {
+                ready.push_front(key);
+                break;
+            }
+            batches.push((key, queue.take(self.requests)));
+        }
+        batches
+    }
+}
