@@ -18,7 +18,7 @@ use signal_hook::low_level::siginfo::Cause;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 
-pub(crate) use ending::{LEAVING, interrupted, leave, stop_handling};
+pub(crate) use ending::{LEAVING, interrupt_on_hang_up, interrupted, leave, stop_handling};
 
 /// Receives the signals that arrive after its creation.
 pub(crate) struct Signals {

@@ -1,5 +1,6 @@
 //! Options of the commands that read and write records.
 
+pub mod compression;
 pub mod filter;
 pub mod partitioner;
 pub mod schemas;

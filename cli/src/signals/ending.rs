@@ -1,4 +1,4 @@
-//! Ends commands that are interrupted by Ctrl-C or SIGTERM.
+//! Ends commands that are interrupted by Ctrl-C or SIGTERM, and on request by SIGHUP.
 //!
 //! All commands have two guarantees. A second signal ends the process immediately. The first signal also does if the
 //! command does not react to it, because it waits for input at the terminal or for the reader of a pipe.
@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::low_level::emulate_default_handler;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -41,11 +41,20 @@ static ENDING: LazyLock<Ending> = LazyLock::new(|| Ending {
     is_left_alone: AtomicBool::new(false),
 });
 
-/// Installs the signal handlers on first access. False if that failed. Then signals end the process as usual.
-static IS_LISTENING: LazyLock<bool> = LazyLock::new(|| {
-    let Ok(signals) = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]) else { return false };
-    thread::Builder::new().name("signals".to_owned()).spawn(move || listen(signals)).is_ok()
+/// Installs the signal handlers on first access. `None` if that failed. Then signals end the process as usual.
+static LISTENER: LazyLock<Option<signal_hook::iterator::Handle>> = LazyLock::new(|| {
+    let signals = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]).ok()?;
+    let handle = signals.handle();
+    thread::Builder::new().name("signals".to_owned()).spawn(move || listen(signals)).ok().map(|_| handle)
 });
+
+/// Makes SIGHUP an interrupt, for a command that must account for its input. Under `nohup`, it stays ignored.
+pub(crate) fn interrupt_on_hang_up() {
+    if let Some(listener) = LISTENER.as_ref().filter(|_| !super::ignores_hang_up()) {
+        // After a failure, the signal ends the process as usual.
+        let _ = listener.add_signal(SIGHUP);
+    }
+}
 
 fn listen(mut signals: signal_hook::iterator::Signals) {
     let mut first: Option<Instant> = None;
@@ -76,9 +85,8 @@ fn end_process(signal: i32) {
 }
 
 /// Waits for Ctrl-C or SIGTERM, so that a command can leave its group, end its transaction and report its progress.
-/// SIGHUP is not handled, so that a command under `nohup` continues.
 pub(crate) async fn interrupted() {
-    if !*IS_LISTENING {
+    if LISTENER.is_none() {
         return pending().await;
     }
     let mut is_wanted = ENDING.is_wanted.subscribe();

@@ -10,13 +10,16 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use rand::rngs::StdRng;
-use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::Value;
 
 use super::{User, seeds, signal, text, within, words};
 
-const SEEDS: Range<u64> = 0..3;
+const SEEDS: Range<u64> = 0..5;
+
+/// Codecs, and events during a run. Any five seeds in a row have all of them, and 25 have all pairs.
+const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
+const EVENTS: [&str; 5] = ["-INT", "-HUP", "-TERM", "none", "kill"];
 
 /// `max.message.bytes` of the topics.
 const LIMIT: usize = 20_000;
@@ -44,10 +47,11 @@ struct Workload {
     lines: Vec<String>,
     from_stdin: usize,
     options: Vec<&'static str>,
+    event: &'static str,
 }
 
 impl Workload {
-    fn random(rng: &mut StdRng) -> Self {
+    fn random(seed: usize, rng: &mut StdRng) -> Self {
         let (count, is_json) = (rng.random_range(3000..6000), rng.random_bool(0.3));
         let is_transactional = rng.random_bool(0.25);
         let end = if rng.random_bool(0.3) { "\r\n" } else { "\n" };
@@ -56,8 +60,10 @@ impl Workload {
         let line = |index: usize| {
             // The topic is compacted, so it rejects records without a key.
             let has_key = !(has_rejections && rng.random_bool(if index == 0 { 0.5 } else { 0.01 }));
-            let padding = if has_rejections && rng.random_bool(0.001) { LIMIT } else { 50 };
-            let value = format!("{index} {}", "x".repeat(padding));
+            let padding = if has_rejections && rng.random_bool(0.001) { 2 * LIMIT } else { 50 };
+            // Random letters keep a batch too large after compression.
+            let padding: String = (0..padding).map(|_| rng.random_range('a'..='z')).collect();
+            let value = format!("{index} {padding}");
             match (is_json, has_key) {
                 _ if invalid == Some(index) => format!("{value}{end}"),
                 (true, true) => format!(r#"{{"key":"{index}","value":"{value}"}}{end}"#),
@@ -71,7 +77,8 @@ impl Workload {
         if is_transactional {
             options.extend(["--transactional-id", "import"]);
         }
-        Self { lines, from_stdin: rng.random_range(0..500), options }
+        options.extend(["-z", CODECS[seed % 5]]);
+        Self { lines, from_stdin: rng.random_range(0..500), options, event: EVENTS[(seed + seed / 5) % 5] }
     }
 
     /// Returns the indexes of the lines with this result.
@@ -120,7 +127,7 @@ fn produce(user: &User, topic: &str, workload: &Workload, rng: &mut StdRng) -> (
         // This checks the order so far, and lets the event come while some records are already written.
         stored(user, topic);
     }
-    let event = *["none", "none", "-INT", "-TERM", "kill"].choose(rng).expect("an event");
+    let event = workload.event;
     match event {
         "none" => {}
         "kill" => drop(user.done(&["dev", "kill", &rng.random_range(1..=3).to_string()])),
@@ -156,7 +163,7 @@ fn stored(user: &User, topic: &str) -> Vec<usize> {
 fn check_seed(user: &User, seed: u64) {
     println!("seed {seed}");
     let rng = &mut StdRng::seed_from_u64(seed);
-    let (topic, workload) = (format!("t{seed}"), Workload::random(rng));
+    let (topic, workload) = (format!("t{seed}"), Workload::random(seed as usize, rng));
     let configs = format!("-C cleanup.policy=compact -C max.message.bytes={LIMIT} -C min.insync.replicas=2");
     user.done(&words(&format!("topic create {topic} -p 3 -r 3 {configs}")));
     let (report, code) = produce(user, &topic, &workload, rng);

@@ -26,11 +26,11 @@ use kr_records::rate::{Rate, parse_rate};
 use kr_records::recipe::{FileKey, Ignored, Recipe};
 use kr_text::duration::parse_duration;
 use kr_text::local_time::parse_time;
-use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
 use crate::output::Format;
+use crate::record_options::compression::Compression;
 use crate::record_options::partitioner::PartitionerArg;
 use crate::signals;
 
@@ -131,29 +131,6 @@ Examples:
 
 fn after_long_help() -> String {
     format!("{}\n\n{AFTER_HELP}", record_format::TOKENS)
-}
-
-/// `-z`.
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
-enum Compression {
-    #[default]
-    None,
-    Gzip,
-    Snappy,
-    Lz4,
-    Zstd,
-}
-
-impl Compression {
-    fn codec(self) -> Codec {
-        match self {
-            Self::None => Codec::None,
-            Self::Gzip => Codec::Gzip,
-            Self::Snappy => Codec::Snappy,
-            Self::Lz4 => Codec::Lz4,
-            Self::Zstd => Codec::Zstd,
-        }
-    }
 }
 
 /// `--acks`.
@@ -331,6 +308,7 @@ fn unescape(text: &str) -> Vec<u8> {
 
 /// Runs `kr produce`.
 pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
+    signals::interrupt_on_hang_up();
     let cut = args.cut()?;
     let topic = args.topic(&cut)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
