@@ -127,7 +127,7 @@ pub enum Command {
     Tail(consume::ConsumeArgs),
     /// Send dead letters back to their topics, or one record again
     ///
-    /// Finds the original topic in the headers that Spring, Kafka Connect, Kafka Streams and share groups
+    /// Finds the original topic in the headers that Spring, Quarkus, Connect, Streams and share groups
     /// write. Progress is stored in a consumer group, so a second run skips what was sent. Every group that
     /// reads the original topic gets the record again; `kr topic groups` lists them.
     Resend(resend::ResendArgs),

@@ -128,7 +128,7 @@ struct ResendRow {
     groups: Vec<String>,
     /// False if other groups may read the topic too.
     knows_all_groups: bool,
-    /// Topics from which originals are read in place of the dead letters of share groups.
+    /// Topics from which originals are read in place of incomplete dead letters.
     originals: Vec<String>,
 }
 
@@ -166,6 +166,7 @@ fn rows(resend: &Resend, tally: &Tally) -> Vec<ResendRow> {
 
 /// Runs `kr resend`.
 pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliError> {
+    signals::interrupt_on_hang_up();
     let (mut plan, resend, reviewed) = tokio::select! {
         prepared = prepare(args, context) => prepared?,
         () = signals::interrupted() => return Ok(Exit::INTERRUPTED),

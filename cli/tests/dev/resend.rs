@@ -152,6 +152,19 @@ fn dead_letter_of_a_share_group_is_replaced_by_its_original() {
 }
 
 #[test]
+fn dead_letter_without_key_and_value_is_replaced_by_its_original_or_fails() {
+    let (user, _) = start("");
+    user.produce_with(&["payments", "-k", "k"], 7..8);
+    let empty = |offset| {
+        let fields = [("topic", "payments"), ("partition", "0"), ("offset", offset)];
+        json!({"value": null, "headers": fields.map(|(name, value)| header(&format!("__streams.errors.{name}"), value))})
+    };
+    write(&user, "dead", [empty("0"), empty("50")]);
+    expect(&user, "dead", 1, "payments=1 RECORD_NOT_FOUND");
+    assert_eq!(run(&user, "consume payments -o 1 -f %k,%v"), "k,7");
+}
+
+#[test]
 fn records_of_a_killed_run_are_not_repeated_unasked() {
     let (user, _) = start("");
     write(&user, "dead", (0..500).map(|number| letter("payments", number)));

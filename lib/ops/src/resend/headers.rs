@@ -1,4 +1,4 @@
-//! Headers of dead letters, as Spring for Apache Kafka, Kafka Connect, Kafka Streams and share groups write them.
+//! Headers of dead letters, as Spring, Quarkus, Kafka Connect, Kafka Streams and share groups write them.
 //!
 //! A record that fails several times can have these headers several times. Its last failure counts, because a service
 //! may have copied older headers to a record of another topic.
@@ -16,6 +16,10 @@ pub enum Writer {
     Spring,
     /// Spring's retry topics.
     SpringRetry,
+    /// The Kafka binder of Spring Cloud Stream.
+    CloudStream,
+    /// Quarkus, with SmallRye Reactive Messaging.
+    Quarkus,
     /// A sink connector (KIP-298).
     Connect,
     /// Kafka Streams (KIP-1034).
@@ -25,9 +29,11 @@ pub enum Writer {
 }
 
 /// Start of the names of the headers `topic`, `partition` and `offset` of each writer.
-const ORIGINS: [(Writer, &str); 5] = [
+const ORIGINS: [(Writer, &str); 7] = [
     (Writer::Spring, "kafka_dlt-original-"),
     (Writer::SpringRetry, "kafka_original-"),
+    (Writer::CloudStream, "x-original-"),
+    (Writer::Quarkus, "dead-letter-"),
     (Writer::Connect, "__connect.errors."),
     (Writer::Streams, "__streams.errors."),
     (Writer::ShareGroup, "__dlq.errors."),
@@ -44,17 +50,22 @@ const SPRING: [&str; 7] = [
     "springDeserializerException",
 ];
 
+/// Start of the names of the headers of Spring Cloud Stream. Applications use `x-original-` too.
+const CLOUD_STREAM: [&str; 5] =
+    ["x-original-topic", "x-original-partition", "x-original-offset", "x-original-timestamp", "x-exception-"];
+
 impl Writer {
     fn is_spring(self) -> bool {
-        matches!(self, Self::Spring | Self::SpringRetry)
+        matches!(self, Self::Spring | Self::SpringRetry | Self::CloudStream)
     }
 
     /// Returns true if this writer has added the header.
     pub fn owns(self, header: &Header) -> bool {
         let has = |prefix: &str| header.key.starts_with(prefix.as_bytes());
-        match self.is_spring() {
-            true => SPRING.into_iter().any(has),
-            false => ORIGINS.into_iter().any(|(writer, prefix)| writer == self && has(prefix)),
+        match self {
+            Self::Spring | Self::SpringRetry => SPRING.into_iter().any(has),
+            Self::CloudStream => CLOUD_STREAM.into_iter().any(has),
+            _ => ORIGINS.into_iter().any(|(writer, prefix)| writer == self && has(prefix)),
         }
     }
 
@@ -96,8 +107,8 @@ pub fn origin(headers: &[Header], own_topic: &str) -> Option<Origin> {
         .find_map(|header| ORIGINS.into_iter().find(|(_, prefix)| is_named(header, prefix, "topic")))?;
     let topics = values(prefix, "topic");
     let index = match writer {
-        // The later ones name the retry topics.
-        Writer::SpringRetry => topics.iter().position(|topic| is_other(topic))?,
+        // The later ones name the retry topics. Quarkus puts its headers before those of the record.
+        Writer::SpringRetry | Writer::Quarkus => topics.iter().position(|topic| is_other(topic))?,
         _ => topics.iter().rposition(|topic| is_other(topic))?,
     };
     let number = |field| {
@@ -141,10 +152,10 @@ mod tests {
 
     #[test]
     fn numbers_are_binary_for_spring_and_text_for_the_others() {
-        for prefix in ["kafka_dlt-original-", "kafka_original-"] {
+        for prefix in ["kafka_dlt-original-", "kafka_original-", "x-original-"] {
             assert_eq!(found(&[spring(prefix, "orders", 49)]).unwrap(), "orders 49 70");
         }
-        for prefix in ["__connect.errors.", "__streams.errors.", "__dlq.errors."] {
+        for prefix in ["__connect.errors.", "__streams.errors.", "__dlq.errors.", "dead-letter-"] {
             assert_eq!(found(&[position(prefix, "orders", b"1234", b"70")]).unwrap(), "orders 1234 70");
         }
     }
@@ -180,6 +191,7 @@ mod tests {
     fn writer_owns_only_its_own_headers() {
         let owners = |key| ORIGINS.iter().filter(|(writer, _)| writer.owns(&header(key, b""))).count();
         assert_eq!(["retry_topic-attempts", "kafka_dlt-exception-fqcn"].map(owners), [2, 2]);
+        assert_eq!(["x-exception-fqcn", "dead-letter-reason", "x-original-url"].map(owners), [1, 1, 0]);
         assert_eq!(["__connect.errors.stage", "kafka_correlationId", "__TypeId__"].map(owners), [1, 0, 0]);
     }
 }

@@ -22,6 +22,8 @@ use kr_wire::ids::{Offset, PartitionId};
 
 use crate::topic::partition_set::PartitionSet;
 
+pub use progress::translate_metadata;
+
 /// Records to send, and their destination.
 #[derive(Clone, Debug)]
 pub struct ResendRequest {

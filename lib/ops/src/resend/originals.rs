@@ -1,4 +1,4 @@
-//! Reads the records that the dead letters of share groups refer to. Such a dead letter never has the headers of its
+//! Reads the records that incomplete dead letters refer to. That of a share group never has the headers of its
 //! original, and has the key and the value only with `errors.deadletterqueue.copy.record.enable`.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -63,17 +63,7 @@ impl Progress {
 
     /// Returns the offset to commit.
     pub fn to_commit(&self) -> NewOffset {
-        let run = |(offsets, mark): (Range<Offset>, Mark)| {
-            let letter =
-                LETTERS.into_iter().find(|(known, _)| *known == mark).map_or('n', |(_, letter)| letter);
-            match offsets.end.0 - offsets.start.0 {
-                1 => letter.to_string(),
-                length => format!("{length}{letter}"),
-            }
-        };
-        let (start, runs): (_, String) = (self.start(), self.runs().map(run).collect());
-        let metadata = if runs.is_empty() { runs } else { format!("{PREFIX} {start} {runs}") };
-        NewOffset { metadata, ..NewOffset::of(start) }
+        NewOffset { metadata: metadata_of(self.start(), &mut self.runs()), ..NewOffset::of(self.start()) }
     }
 
     /// Returns the first offset that is not done.
@@ -106,6 +96,31 @@ impl Progress {
         self.changes.extend((before != mark).then_some((offsets.start, mark)));
         self.changes.extend((after != mark).then_some((offsets.end, after)));
     }
+}
+
+/// Returns the metadata of a commit for a copy of the partition, in which `translate` finds each offset. Metadata of
+/// other programs stays unchanged.
+pub fn translate_metadata(offset: i64, metadata: &str, translate: &mut dyn FnMut(i64) -> i64) -> String {
+    let runs = metadata.strip_prefix(&format!("{PREFIX} {offset} "));
+    let Some(progress) = runs.and_then(|runs| Progress::parse(Offset(offset), runs)) else {
+        return metadata.to_owned();
+    };
+    let mut moved = |offset: Offset| Offset(translate(offset.0));
+    let start = moved(Offset(offset));
+    metadata_of(start, &mut progress.runs().map(|(run, mark)| (moved(run.start)..moved(run.end), mark)))
+}
+
+/// Encodes consecutive runs that begin at `start`.
+fn metadata_of(start: Offset, runs: &mut dyn Iterator<Item = (Range<Offset>, Mark)>) -> String {
+    let run = |(offsets, mark): (Range<Offset>, Mark)| {
+        let letter = LETTERS.into_iter().find(|(known, _)| *known == mark).map_or('n', |(_, letter)| letter);
+        match offsets.end.0 - offsets.start.0 {
+            1 => letter.to_string(),
+            length => format!("{length}{letter}"),
+        }
+    };
+    let runs: String = runs.filter(|(offsets, _)| !offsets.is_empty()).map(run).collect();
+    if runs.is_empty() { runs } else { format!("{PREFIX} {start} {runs}") }
 }
 
 #[cfg(test)]
@@ -143,6 +158,13 @@ mod tests {
         {
             assert_eq!(stored(7, metadata), Progress::starting_at(Offset(7)), "{metadata}");
         }
+    }
+
+    #[test]
+    fn metadata_follows_the_offsets_of_a_copy() {
+        let translated =
+            |metadata| translate_metadata(100, metadata, &mut |offset| offset - 90 - i64::from(offset > 103));
+        assert_eq!(["kr-resend/1 100 2n3du", "host-3"].map(translated), ["kr-resend/1 10 2n2du", "host-3"]);
     }
 
     proptest! {

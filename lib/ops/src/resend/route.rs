@@ -70,8 +70,11 @@ impl Router {
         for letter in letters {
             let origin = headers::origin(&letter.record.headers, &letter.record.topic);
             let target = self.target(&letter.record, origin.as_ref()).await?;
-            if let Some((partition, offset)) =
-                origin.as_ref().and_then(position_of_original).filter(|_| target.is_ok())
+            if let Some((partition, offset)) = origin
+                .as_ref()
+                .filter(|origin| needs_original(&letter.record, origin))
+                .and_then(position_of_original)
+                .filter(|_| target.is_ok())
             {
                 wanted.entry(partition).or_default().insert(offset);
             }
@@ -109,7 +112,7 @@ impl Router {
             }
         };
         // Headers must not make the command read an internal topic either.
-        let read = origin.filter(|origin| origin.writer == Writer::ShareGroup && origin.topic != topic);
+        let read = origin.filter(|origin| needs_original(record, origin) && origin.topic != topic);
         let checked =
             [(&topic, is_named_by_user)].into_iter().chain(read.map(|origin| (&origin.topic, false)));
         for (name, is_named_by_user) in checked {
@@ -180,10 +183,16 @@ fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
     )
 }
 
-/// Returns the position of the record that replaces the dead letter of a share group.
+/// Returns true if a dead letter lacks parts of the failed record. That of a share group never has its headers. Streams
+/// leaves out key and value if its producer has rejected a result.
+fn needs_original(letter: &ConsumedRecord, origin: &Origin) -> bool {
+    origin.writer == Writer::ShareGroup || (letter.key.is_none() && letter.value.is_none())
+}
+
+/// Returns the position of the record that has failed.
 fn position_of_original(origin: &Origin) -> Option<(TopicPartition, Offset)> {
     let partition = TopicPartition::new(Arc::clone(&origin.topic), origin.partition?);
-    (origin.writer == Writer::ShareGroup).then_some((partition, origin.offset?))
+    Some((partition, origin.offset?))
 }
 
 /// Builds the record for the target. It gets the time of sending, because retention could delete an old one at once.
@@ -198,7 +207,7 @@ fn new_record(
     headers.retain(|header| !origin.is_some_and(|origin| origin.writer.owns(header)));
     let (key, value) = (letter.key.clone(), letter.value.clone());
     let record = NewRecord { topic, partition, key, value, headers, timestamp_ms: None };
-    let Some(origin) = origin.filter(|origin| origin.writer == Writer::ShareGroup) else { return Ok(record) };
+    let Some(origin) = origin.filter(|origin| needs_original(letter, origin)) else { return Ok(record) };
     let original = match position_of_original(origin) {
         Some((partition, offset)) => originals.at(&partition, offset),
         None => {
