@@ -99,7 +99,7 @@ impl Call {
         match (self.method.as_str(), segments.as_slice()) {
             ("GET", _) | ("POST", ["subjects", _] | ["compatibility", ..]) => None,
             (_, ["config", ..]) => Some(Operation::SCHEMA_COMPATIBILITY),
-            ("POST", _) => Some(Operation::SCHEMA_REGISTER),
+            ("POST", _) | (_, ["mode", ..]) => Some(Operation::SCHEMA_REGISTER),
             _ => Some(Operation::SCHEMA_DELETE),
         }
     }
