@@ -12,7 +12,7 @@ pub fn read_text(path: &str, context: &mut Context) -> Result<String, CliError> 
 
 /// Returns the text of a properties file, or of standard input for `-`.
 pub fn read_properties(path: &str, context: &mut Context) -> Result<String, CliError> {
-    read_decoded(path, file::decode_or_latin1, context)
+    read_decoded(path, file::decode_settings, context)
 }
 
 fn read_decoded(

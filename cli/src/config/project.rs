@@ -29,7 +29,7 @@ pub struct ProjectFile {
 pub fn find_project_file(environment: &Environment) -> Result<Option<ProjectFile>, CliError> {
     for dir in environment.current_dir().into_iter().flat_map(Path::ancestors) {
         let file = dir.join(FILE);
-        match kr_text::file::read(&file) {
+        match kr_text::file::read_toml(&file) {
             Ok(text) => return Ok(Some(ProjectFile { file, text })),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => {

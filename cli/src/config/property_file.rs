@@ -70,7 +70,7 @@ impl Syntax {
 /// Reads the text of a properties file.
 pub fn read(path: &Path) -> Result<String, CliError> {
     let text = file::read_at_most(path, MAX_BYTES).and_then(|bytes| {
-        let text = file::decode_or_latin1(bytes)?;
+        let text = file::decode_settings(bytes)?;
         if text.contains('\0') { Err(NotText::Binary.into()) } else { Ok(text) }
     });
     text.map_err(|error| {

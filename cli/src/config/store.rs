@@ -174,7 +174,7 @@ fn no_home() -> CliError {
 impl Store {
     /// Reads the file. A missing file is treated as empty unless `must_exist` is true.
     pub fn read(file: &Path, must_exist: bool) -> Result<Self, CliError> {
-        let text = match kr_text::file::read(file) {
+        let text = match kr_text::file::read_toml(file) {
             Ok(text) => text,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound && !must_exist => String::new(),
             Err(error) => {

@@ -90,6 +90,10 @@ fn read<'a>(
 }
 
 fn lines(context: &mut Context) -> Result<Vec<String>, CliError> {
+    const LINES_MAX: usize = 1_000_000;
     let text = read_text("-", context)?;
+    if text.lines().nth(LINES_MAX).is_some() {
+        return Err(CliError::usage(format!("a list of names is limited to {LINES_MAX} lines")));
+    }
     Ok(kr_text::names::parse(&text).collect())
 }

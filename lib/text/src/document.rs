@@ -13,7 +13,18 @@ use serde_json::{Map, Value};
 
 use crate::nesting;
 
-/// Maximum size of a YAML text. The parser needs about 30 times as much memory.
+/// Maximum number of keys and values in a text, of which each needs up to 250 bytes in YAML and 60 in JSON.
+const YAML_MAX_VALUES: usize = 1_500_000;
+const JSON_MAX_VALUES: usize = 5_000_000;
+
+/// Number of values that a list or a mapping counts as.
+pub const COLLECTION_VALUES: usize = 3;
+
+/// Maximum number of characters that can start a value in YAML. Its parser loads a whole document before the values can
+/// be counted.
+const YAML_MAX_INDICATORS: usize = 1_000_000;
+
+/// Maximum size of a YAML text.
 const YAML_MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// Maximum number of open brackets in YAML. The time of its scanner is quadratic in this number.
@@ -41,9 +52,10 @@ pub fn json<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
 pub fn json_sequence<T: DeserializeOwned>(text: &str) -> serde_json::Result<Vec<T>> {
     let mut outline = Outline::of_text(text);
     let mut reader = serde_json::Deserializer::from_str(text);
-    let values: Vec<T> = serde_json::Deserializer::from_str(text).into_iter().collect::<Result<_, _>>()?;
-    values.iter().try_for_each(|_| outline.deserialize(&mut reader))?;
-    Ok(values)
+    for document in serde_json::Deserializer::from_str(text).into_iter() {
+        document.and_then(|IgnoredAny| outline.deserialize(&mut reader))?;
+    }
+    serde_json::Deserializer::from_str(text).into_iter().collect()
 }
 
 /// Parses all documents of a YAML text that are not empty.
@@ -78,13 +90,22 @@ struct Outline {
     /// Kinds of all values in the order of the text, with aliases expanded.
     kinds: Vec<Kind>,
     remaining_bytes: usize,
+    /// Number of keys and values so far, and its maximum.
+    values: usize,
+    max_values: usize,
     has_merge_key: bool,
 }
 
 impl Outline {
     fn of_text(text: &str) -> Self {
         let remaining_bytes = text.len().saturating_mul(VALUE_BYTES).saturating_add(ALIAS_MAX_BYTES);
-        Self { kinds: Vec::new(), remaining_bytes, has_merge_key: false }
+        Self {
+            kinds: Vec::new(),
+            remaining_bytes,
+            values: 0,
+            max_values: JSON_MAX_VALUES,
+            has_merge_key: false,
+        }
     }
 
     fn of_yaml(text: &str) -> Result<Self, YamlError> {
@@ -94,7 +115,17 @@ impl Outline {
         if nesting::depth(text, "[{", "]}") > YAML_MAX_BRACKETS {
             return Err(YamlError::custom("the brackets are nested too deeply"));
         }
-        let mut outline = Self::of_text(text);
+        let is_indicator = |pair: &&[u8]| match pair[0] {
+            b',' | b'[' | b'{' | b'?' => true,
+            b'-' | b':' => !pair[1].is_ascii_graphic(),
+            _ => false,
+        };
+        if text.as_bytes().windows(2).filter(is_indicator).nth(YAML_MAX_INDICATORS).is_some() {
+            return Err(YamlError::custom(format!(
+                "YAML is limited to {YAML_MAX_INDICATORS} keys and list items"
+            )));
+        }
+        let mut outline = Self { max_values: YAML_MAX_VALUES, ..Self::of_text(text) };
         serde_norway::Deserializer::from_str(text).try_for_each(|document| outline.deserialize(document))?;
         Ok(outline)
     }
@@ -112,6 +143,14 @@ impl Outline {
     }
 
     fn add<E: Error>(&mut self, kind: Kind) -> Result<(), E> {
+        self.values += if matches!(kind, Kind::List | Kind::Mapping) { COLLECTION_VALUES } else { 1 };
+        if self.values > self.max_values {
+            let aliases = if self.max_values == YAML_MAX_VALUES { ", after aliases expand" } else { "" };
+            return Err(E::custom(format!(
+                "a file is limited to {} keys and values{aliases}",
+                self.max_values
+            )));
+        }
         self.kinds.push(kind);
         self.count(VALUE_BYTES)
     }
@@ -167,6 +206,7 @@ impl<'de> Visitor<'de> for &mut Outline {
         let mut keys = BTreeSet::new();
         while let Some(key) = mapping.next_key_seed(NewKey(&keys))? {
             self.count::<A::Error>(key.len())?;
+            self.values += 1;
             self.has_merge_key |= key == MERGE_KEY;
             keys.insert(key);
             mapping.next_value_seed(&mut *self)?;
@@ -297,5 +337,18 @@ mod tests {
             assert!(yaml_values(&text).is_err());
         }
         assert!(super::json::<Value>(&"[".repeat(100_000)).is_err());
+    }
+
+    #[test]
+    fn short_values_are_limited_by_their_number() {
+        let list = |item: &str, count| format!("[{}1]", item.repeat(count));
+        assert!(
+            yaml_values(&list("1,", YAML_MAX_INDICATORS)).unwrap_err().to_string().contains("is limited to")
+        );
+        let most = (JSON_MAX_VALUES - 1) / COLLECTION_VALUES - 1;
+        assert_eq!(
+            [most, most + 1].map(|count| json::<IgnoredAny>(&list("[],", count)).is_ok()),
+            [true, false]
+        );
     }
 }

@@ -44,14 +44,15 @@ impl SettingsFile {
     /// # Errors
     /// The file is not text.
     pub fn text(&self) -> Result<String, ReadError> {
-        file::decode_or_latin1(self.bytes.clone()).map_err(|error| self.not_text(error))
+        file::decode_settings(self.bytes.clone()).map_err(|error| self.not_text(error))
     }
 
     /// Returns the content in ISO 8859-1, the encoding of Java properties.
     ///
     /// # Errors
-    /// The file is damaged UTF-16.
+    /// The file is damaged UTF-16, or has too many lines.
     pub fn latin1(&self) -> Result<Vec<u8>, ReadError> {
+        self.text()?;
         properties::to_latin1(self.bytes.clone()).map_err(|error| self.not_text(error))
     }
 

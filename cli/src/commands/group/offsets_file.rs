@@ -22,6 +22,11 @@ use crate::output::render::quote_style;
 /// Error for a row without a group if other rows have one. It must not apply to all groups.
 const NO_GROUP: &str = "it has no group";
 
+/// Maximum numbers of lines of a table, of groups, and of bytes in a line.
+const LINES_MAX: usize = 1_000_000;
+const GROUPS_MAX: usize = 200_000;
+const LINE_BYTES_MAX: usize = 1024 * 1024;
+
 /// Error in a file of offsets.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
@@ -34,6 +39,9 @@ pub enum FileError {
     /// File without offsets.
     #[error("the file contains no offsets")]
     Empty,
+    /// File beyond a limit.
+    #[error("a file is limited to {GROUPS_MAX} groups, and a table to {LINES_MAX} lines of 1 MiB")]
+    TooLarge,
 }
 
 /// Positions of the columns in a table.
@@ -97,32 +105,48 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
             return Err(wrong(NO_GROUP.to_owned()));
         }
         let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
-        if offsets.entry(group).or_default().insert(topic_partition.clone(), offset).is_some() {
+        if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
             return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
         }
     }
     Ok(offsets)
 }
 
+/// Adds an offset. Returns false if the group already has one for the partition.
+fn add(
+    offsets: &mut FileOffsets,
+    group: Option<String>,
+    (partition, offset): (TopicPartition, i64),
+) -> Result<bool, FileError> {
+    let is_new = offsets.entry(group).or_default().insert(partition, offset).is_none();
+    if offsets.len() > GROUPS_MAX { Err(FileError::TooLarge) } else { Ok(is_new) }
+}
+
 fn read_table(text: &str) -> Result<FileOffsets, FileError> {
+    if text.lines().enumerate().any(|(at, line)| at >= LINES_MAX || line.len() > LINE_BYTES_MAX) {
+        return Err(FileError::TooLarge);
+    }
     let delimiter = delimiter(text);
     // Tables for the terminal are aligned with a varying number of blanks.
     let aligned = delimiter.is_none().then(|| {
         let line = |line: &str| line.split_whitespace().collect::<Vec<_>>().join("\t");
         text.lines().map(line).collect::<Vec<_>>().join("\n")
     });
-    let mut reader = csv::ReaderBuilder::new()
-        .has_headers(false)
-        .flexible(true)
-        .comment(Some(b'#'))
-        .delimiter(delimiter.unwrap_or(b'\t'))
-        .from_reader(aligned.as_deref().unwrap_or(text).as_bytes());
-    let records: Vec<csv::StringRecord> =
-        reader.records().collect::<Result<_, _>>().map_err(|error| FileError::Document(error.to_string()))?;
-    let header = records.iter().position(|record| Columns::named(&trimmed(record)).is_some());
+    let records = || {
+        csv::ReaderBuilder::new()
+            .has_headers(false)
+            .flexible(true)
+            .comment(Some(b'#'))
+            .delimiter(delimiter.unwrap_or(b'\t'))
+            .from_reader(aligned.as_deref().unwrap_or(text).as_bytes())
+            .into_records()
+    };
+    let header =
+        records().position(|record| record.is_ok_and(|record| Columns::named(&trimmed(&record)).is_some()));
     let mut offsets = FileOffsets::new();
     let mut named = None;
-    for (at, record) in records.iter().enumerate() {
+    for (at, record) in records().enumerate() {
+        let record = &record.map_err(|error| FileError::Document(error.to_string()))?;
         let line = record.position().map_or(0, csv::Position::line);
         let wrong = |reason: String| FileError::Line { line, reason };
         let fields = trimmed(record);
@@ -156,7 +180,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         if group.as_deref() == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
-        if offsets.entry(group).or_default().insert(topic_partition.clone(), offset).is_some() {
+        if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
             return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
     }

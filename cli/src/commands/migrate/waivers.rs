@@ -42,8 +42,8 @@ struct WaiverEntry {
 pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, CliError> {
     let wrong =
         |why: String| CliError::new(Kind::Config, format!("cannot use waivers of {}: {why}", path.display()));
-    let text =
-        kr_text::file::read(path).map_err(|error| wrong("cannot be read".to_owned()).caused_by(error))?;
+    let text = kr_text::file::read_toml(path)
+        .map_err(|error| wrong("cannot be read".to_owned()).caused_by(error))?;
     let file: WaiverFile =
         toml_edit::de::from_str(&text).map_err(|error| wrong(error.message().to_owned()))?;
     let (mut waivers, today) = (Vec::new(), Zoned::now().date());

@@ -76,12 +76,19 @@ impl SavedPlan {
     pub fn parse(text: &str, name: &str) -> Result<Self, OpsError> {
         let invalid =
             |why: String| OpsError::usage(format!("{name} is not a saved plan: {why}")).hint(SAVE_AGAIN);
-        let document: serde_json::Value =
-            serde_json::from_str(text).map_err(|error| invalid(error.to_string()))?;
-        if document["kind"] != Self::KIND {
-            return Err(invalid(format!("its kind is {}, and not \"{}\"", document["kind"], Self::KIND)));
+        #[derive(Deserialize)]
+        struct Header {
+            kind: Option<String>,
         }
-        serde_json::from_value(document).map_err(|error| invalid(error.to_string()))
+        let Header { kind } = kr_text::document::json(text).map_err(|error| invalid(error.to_string()))?;
+        if kind.as_deref() != Some(Self::KIND) {
+            return Err(invalid(format!(
+                "its kind is {}, and not \"{}\"",
+                serde_json::json!(kind),
+                Self::KIND
+            )));
+        }
+        serde_json::from_str(text).map_err(|error| invalid(error.to_string()))
     }
 
     /// Returns the text of the file.

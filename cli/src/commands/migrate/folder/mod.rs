@@ -199,7 +199,7 @@ impl Folder {
             invalid(error.message())
                 .hint("repair the file, or delete it and run `kr migrate prepare` with all inputs")
         };
-        let text = kr_text::file::read(&file).map_err(|error| invalid(&with_causes(&error)))?;
+        let text = kr_text::file::read_toml(&file).map_err(|error| invalid(&with_causes(&error)))?;
         let Header { version } = toml_edit::de::from_str(&text).map_err(damaged)?;
         if version != VERSION {
             return Err(invalid(&format!("it has version {version}, and this kr reads version {VERSION}"))

@@ -1,9 +1,13 @@
 //! Limits for all files of a command together, so that short files cannot stand for more than fits into memory.
 
+use kr_text::document::COLLECTION_VALUES;
 use serde_json::Value;
 
 /// Maximum size of the texts in bytes.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;
+
+/// Number of mistakes after which the files are not read further.
+pub(super) const MISTAKES_MAX: usize = 200;
 
 /// Size that a value counts in addition to its text. No text without aliases has more values than bytes.
 const VALUE_BYTES: usize = 16;
@@ -13,6 +17,8 @@ const VALUE_BYTES: usize = 16;
 pub(super) enum Limit {
     /// Bytes that YAML aliases add.
     AliasBytes,
+    /// Keys and values.
+    Values,
     /// ACLs, after lists are expanded.
     Acls,
     /// Bytes of the names in these ACLs.
@@ -28,6 +34,7 @@ impl Limit {
     fn maximum(self) -> (usize, &'static str) {
         match self {
             Self::AliasBytes => (16 << 20, "bytes from aliases"),
+            Self::Values => (2_000_000, "keys and values"),
             Self::Acls => (250_000, "ACLs"),
             Self::AclBytes => (32 << 20, "bytes of names in ACLs"),
             Self::Partitions => (2_000_000, "partitions"),
@@ -39,7 +46,7 @@ impl Limit {
 /// Amounts that the files have used so far.
 #[derive(Default)]
 pub(super) struct Budget {
-    used: [usize; 5],
+    used: [usize; 6],
     /// True after a limit was exceeded. Nothing more is read then.
     pub(super) is_exceeded: bool,
 }
@@ -60,6 +67,17 @@ impl Budget {
 /// Returns the size of the documents beyond what their text could hold without aliases.
 pub(super) fn alias_bytes(text: &str, documents: &[Value]) -> usize {
     documents.iter().map(size).sum::<usize>().saturating_sub(text.len() * VALUE_BYTES)
+}
+
+/// Returns the number of keys and values, counted as for a single file.
+pub(super) fn values(value: &Value) -> usize {
+    match value {
+        Value::Array(list) => COLLECTION_VALUES + list.iter().map(values).sum::<usize>(),
+        Value::Object(mapping) => {
+            COLLECTION_VALUES + mapping.len() + mapping.values().map(values).sum::<usize>()
+        }
+        _ => 1,
+    }
 }
 
 fn size(value: &Value) -> usize {

@@ -79,6 +79,12 @@ pub(super) struct Collector {
 }
 
 impl Collector {
+    /// Keeps the mistake of an entry, and ends the reading after too many.
+    pub(super) fn note_mistake(&mut self, result: Result<(), FileError>) {
+        self.errors.extend(result.err());
+        self.budget.is_exceeded |= self.errors.len() >= super::budget::MISTAKES_MAX;
+    }
+
     /// Reads each element of a list. An error does not stop the others.
     pub(super) fn each(&mut self, list: &Field<'_>, read: impl Fn(&mut Self, &Field<'_>) -> Parsed<()>) {
         match list.list() {
@@ -88,7 +94,7 @@ impl Collector {
                         break;
                     }
                     let result = read(self, &element);
-                    self.errors.extend(result.err());
+                    self.note_mistake(result);
                 }
             }
             Err(error) => self.errors.push(error.hint("begin each entry with \"- \"")),

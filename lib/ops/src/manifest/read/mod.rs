@@ -87,8 +87,9 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
             return collector.errors.push(foreign.unwrap_or_else(|| syntax_error(source, &error)));
         }
     };
-    if let Err(error) =
-        collector.spend(Limit::AliasBytes, budget::alias_bytes(&source.text, &documents), &file)
+    if let Err(error) = collector
+        .spend(Limit::AliasBytes, budget::alias_bytes(&source.text, &documents), &file)
+        .and_then(|()| collector.spend(Limit::Values, documents.iter().map(budget::values).sum(), &file))
     {
         return collector.errors.push(error);
     }
@@ -98,7 +99,7 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
             return;
         }
         let result = read_document(collector, &Field { value, origin: Origin::of(source, Some(index)) });
-        collector.errors.extend(result.err());
+        collector.note_mistake(result);
         collector.loaded.manifest.scope.extend(std::mem::take(&mut collector.scope));
     }
     if documents.iter().all(is_blank) {
