@@ -154,6 +154,7 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("context add", &["NAME"], &[]),
     ("context import", &["--name"], &[]),
     ("copy", &["--from", "--to"], &[Kind::Contexts]),
+    ("copy", &["--exclude-config"], &[Kind::TopicConfigs]),
     ("copy", &["--as"], &[]),
     ("copy", &["KEY=VALUE"], &[Pairs(&Kind::TopicConfigs)]),
     ("context", &["NAME", "NAMES", "FROM"], &[Kind::Contexts]),

@@ -2,6 +2,8 @@
 //!
 //! A broker accepts only batches whose offsets have no gaps, so those of the source are kept beside the batch.
 
+use std::collections::VecDeque;
+
 use bytes::Bytes;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::OpenBatch;
@@ -9,11 +11,17 @@ use kr_client::{Error, RecordRef, StoredBatch};
 use kr_records::schemas::{Fields, RecordField};
 use kr_schema::SchemaId;
 use kr_wire::batch::{Batch, BatchBuilder, TimestampType};
+use kr_wire::compression::Codec;
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
 /// Size before compression at which a new batch is full. It is half of Kafka's default for `max.message.bytes`.
 const PACKED_BYTES: usize = 512 * 1024;
+
+/// Limits for merged batches with compression: their size in the source, which merging does not increase, and their
+/// size before compression.
+const MERGED_BYTES: usize = 900 * 1024;
+const MERGED_PLAIN_BYTES: usize = 4 * 1024 * 1024;
 
 /// Consecutive offsets: the first one, and their number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +42,22 @@ pub(crate) fn count_of(runs: &[Run]) -> usize {
 /// Returns the offset after the last run.
 pub(crate) fn end_of(runs: &[Run]) -> i64 {
     runs.last().map_or(0, |run| run.end())
+}
+
+/// Removes up to `count` offsets from the start of the runs, and returns them.
+pub(crate) fn take_first(runs: &mut VecDeque<Run>, mut count: usize) -> Vec<Run> {
+    let mut taken = Vec::new();
+    while count > 0
+        && let Some(Run(first, length)) = runs.pop_front()
+    {
+        let part = Run(first, length.min(u32::try_from(count).unwrap_or(u32::MAX)));
+        if part.1 < length {
+            runs.push_front(Run(part.end(), length - part.1));
+        }
+        count -= part.1 as usize;
+        taken.push(part);
+    }
+    taken
 }
 
 /// Batch with at least one record, which can be produced once it has a producer id.
@@ -131,24 +155,47 @@ pub(crate) fn repack(
 #[derive(Debug)]
 pub(crate) struct Packer {
     max_bytes: usize,
+    /// Compression of new batches, instead of that of their first record.
+    codec: Option<Codec>,
+    /// Size in the source of the batches whose records are in the open one, and their compression.
+    merged: (usize, Option<Codec>),
     batches: Vec<CopyBatch>,
     open: Option<(BatchBuilder, Vec<Run>)>,
 }
 
 impl Default for Packer {
     fn default() -> Self {
-        Self { max_bytes: PACKED_BYTES, batches: Vec::new(), open: None }
+        Self { max_bytes: PACKED_BYTES, codec: None, merged: (0, None), batches: Vec::new(), open: None }
     }
 }
 
 impl Packer {
+    pub fn with_codec(codec: Option<Codec>) -> Self {
+        Self { codec, ..Self::default() }
+    }
+
+    /// Announces the batch whose records follow, so that compressed ones are merged up to their size after compression.
+    /// Returns true if that completes a batch.
+    pub fn announce(&mut self, batch: &StoredBatch) -> bool {
+        let codec = batch.whole().and_then(|batch| batch.header.attributes.codec().ok());
+        let is_full = self.merged.0 + batch.size() > MERGED_BYTES;
+        if is_full {
+            self.close();
+        }
+        // The size is predictable only if all records keep their codec.
+        let is_kept = self.codec.is_none() && (self.open.is_none() || self.merged.1 == codec);
+        self.merged = (self.merged.0 + batch.size(), codec.filter(|codec| is_kept && *codec != Codec::None));
+        self.max_bytes = if self.merged.1.is_some() { MERGED_PLAIN_BYTES } else { PACKED_BYTES };
+        is_full
+    }
+
     /// Adds a batch without opening it. Its bytes are copied, so that it does not keep a whole response in memory.
     pub fn push_batch(&mut self, batch: &Batch<'_>, runs: Vec<Run>) {
         self.close();
         self.batches.push(CopyBatch { bytes: Bytes::copy_from_slice(batch.bytes()), runs });
     }
 
-    /// Adds a record, with other schema ids where `ids` has them. A batch gets the compression of its first record.
+    /// Adds a record, with other schema ids where `ids` has them.
     pub fn push(&mut self, record: &RecordRef<'_>, ids: Fields<Option<SchemaId>>) {
         let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
         if self.open.as_ref().is_some_and(|(builder, _)| builder.size() + size > self.max_bytes) {
@@ -156,7 +203,8 @@ impl Packer {
         }
         let (builder, runs) = self.open.get_or_insert_with(|| {
             (
-                BatchBuilder::new(Offset::ZERO).codec(record.batch.attributes.codec().unwrap_or_default()),
+                BatchBuilder::new(Offset::ZERO)
+                    .codec(self.codec.or(record.batch.attributes.codec().ok()).unwrap_or_default()),
                 Vec::new(),
             )
         });
@@ -182,6 +230,7 @@ impl Packer {
     }
 
     fn close(&mut self) {
+        self.merged.0 = 0;
         self.batches
             .extend(self.open.take().map(|(builder, runs)| CopyBatch { bytes: builder.build(), runs }));
     }
@@ -195,8 +244,6 @@ impl Packer {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use kr_wire::compression::Codec;
-
     use super::*;
     use crate::contents::partition_of;
 

@@ -20,6 +20,14 @@ pub struct Contents {
     pub topics: BTreeMap<String, SourceTopic>,
     /// Groups with committed offsets in these topics, by id.
     pub groups: BTreeMap<String, SourceGroup>,
+    /// True if all groups were selected.
+    #[serde(default)]
+    pub has_all_groups: bool,
+    /// Start of the run in milliseconds since 1970.
+    pub started_ms: Option<i64>,
+    /// Topic, partition and offsets of records that were deleted before they were copied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<(String, i32, Range<i64>)>,
 }
 
 /// Topic of a source.
@@ -40,6 +48,9 @@ pub struct SourceTopic {
     /// Leader epoch of each selected partition after its end was read, if the broker names one.
     #[serde(default)]
     pub leader_epochs: BTreeMap<i32, i32>,
+    /// Number of selected offsets that an open transaction hides, by partition.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub hidden_offsets: BTreeMap<i32, u64>,
     /// Oldest timestamp of the records at which the partitions start, in milliseconds since 1970.
     pub oldest_timestamp: Option<i64>,
 }
@@ -79,7 +90,19 @@ pub(crate) fn is_compacted(configs: &BTreeMap<String, String>) -> bool {
     configs.get("cleanup.policy").is_some_and(|policy| policy.contains("compact"))
 }
 
+/// Config for the time after which compaction removes a tombstone.
+pub(crate) const TOMBSTONE_RETENTION: &str = "delete.retention.ms";
+
 impl SourceTopic {
+    /// Returns true if compaction may have removed tombstones since an earlier run, whose time may be unknown.
+    pub(crate) fn may_lack_tombstones(&self, earlier_ms: Option<i64>) -> bool {
+        let kept_ms: Option<i64> =
+            self.effective_configs.get(TOMBSTONE_RETENTION).and_then(|ms| ms.parse().ok());
+        let now_ms = jiff::Timestamp::now().as_millisecond();
+        is_compacted(&self.effective_configs)
+            && earlier_ms.zip(kept_ms).is_none_or(|(ms, kept)| now_ms.saturating_sub(ms) > kept)
+    }
+
     /// Returns a failure if the configs of the topic could not be read.
     pub(crate) fn missing_configs(&self, name: &str) -> Option<Failure> {
         let message = format!("did not copy the configs of topic \"{name}\": they could not be read");

@@ -14,12 +14,30 @@ use kr_wire::batch::Batch;
 use kr_wire::compression::Codec;
 
 use crate::batch::{CopyBatch, Packer, SourceBatch, end_of};
-use crate::schemas::SchemaCopy;
+use crate::schemas::{SchemaCopy, StrayIds};
 
-/// Sizes below which a batch is merged with its neighbours, because each batch costs a round trip. Merging compressed
-/// batches is expensive, and merging others is not.
-const SMALL_COMPRESSED_BYTES: usize = 2 * 1024;
-const SMALL_BYTES: usize = 256 * 1024;
+/// Use of the converted batches.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Produce,
+    Store,
+    /// They are only compared, so no schema is registered for them.
+    #[default]
+    Compare,
+}
+
+impl Purpose {
+    /// Returns the size below which a batch is merged with its neighbours. Merging compressed batches is expensive, but
+    /// a partition of a cluster accepts only five batches per round trip.
+    fn small_bytes(self, is_compressed: bool) -> usize {
+        match (self, is_compressed) {
+            (Self::Compare, _) => 0,
+            (_, false) => 256 * 1024,
+            (Self::Produce, true) => 64 * 1024,
+            (Self::Store, true) => 2 * 1024,
+        }
+    }
+}
 
 /// Rules for the records of a copy.
 #[derive(Debug, Default)]
@@ -30,6 +48,11 @@ pub(crate) struct Converter {
     pub only: BTreeMap<TopicPartition, BTreeSet<i64>>,
     /// Schemas, if they are copied.
     pub schemas: Option<SchemaCopy>,
+    /// Search for schema ids, if the source has no schemas although they are wanted.
+    pub stray_ids: Option<StrayIds>,
+    /// Compression of all batches, instead of their own.
+    pub codec: Option<Codec>,
+    pub purpose: Purpose,
 }
 
 impl Converter {
@@ -40,19 +63,28 @@ impl Converter {
         range: &Range<i64>,
         batches: &[SourceBatch],
     ) -> Result<Vec<CopyBatch>, OpsError> {
-        let mut packer = Packer::default();
+        let is_comparing = self.purpose == Purpose::Compare;
+        let mut packer = Packer::with_codec(if is_comparing { Some(Codec::None) } else { self.codec });
+        self.stray_ids.iter_mut().for_each(|ids| ids.examine(partition, batches, is_comparing));
         let examines = self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
         for batch in batches {
             let unchanged = batch.unchanged().filter(|(whole, runs)| {
                 range.contains(&runs[0].0)
                     && end_of(runs) <= range.end
-                    && (batches.len() == 1 || !is_small(whole))
+                    && self.keeps(whole, batches.len() == 1)
             });
             if !examines && let Some((whole, runs)) = unchanged {
                 packer.push_batch(&whole, runs);
                 continue;
             }
+            if packer.announce(&batch.stored) {
+                // The producer shares this thread.
+                tokio::task::yield_now().await;
+            }
             let open = batch.stored.open()?;
+            if let Some(schemas) = &mut self.schemas {
+                schemas.find_numbers(partition, &open).await?;
+            }
             let (mut kept, mut is_changed) = (Vec::new(), false);
             for record in batch.records(&open) {
                 let record = record?;
@@ -62,7 +94,7 @@ impl Converter {
                     continue;
                 }
                 let ids = match &mut self.schemas {
-                    Some(schemas) => schemas.new_ids(&record).await?,
+                    Some(schemas) => schemas.new_ids(&record, !is_comparing).await?,
                     None => Fields::default(),
                 };
                 is_changed |= ids.key.is_some() || ids.value.is_some();
@@ -79,6 +111,13 @@ impl Converter {
         Ok(packer.finish())
     }
 
+    /// Returns true if a batch has a suitable size and compression.
+    fn keeps(&self, batch: &Batch<'_>, is_alone: bool) -> bool {
+        let codec = batch.header.attributes.codec().unwrap_or_default();
+        let has_codec = self.purpose == Purpose::Compare || self.codec.is_none_or(|wanted| wanted == codec);
+        has_codec && (is_alone || batch.header.size >= self.purpose.small_bytes(codec != Codec::None))
+    }
+
     /// Returns true if a record matches the filter. Fails if the registry does.
     pub async fn selects(&mut self, record: &RecordRef<'_>) -> Result<bool, kr_registry::Error> {
         let Some((filter, decoder)) = &mut self.filter else { return Ok(true) };
@@ -93,17 +132,22 @@ impl Converter {
     }
 }
 
-fn is_small(batch: &Batch<'_>) -> bool {
-    let is_compressed = batch.header.attributes.codec() != Ok(Codec::None);
-    batch.header.size < if is_compressed { SMALL_COMPRESSED_BYTES } else { SMALL_BYTES }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::batch::Run;
     use crate::batch::tests::batch_of;
     use crate::contents::partition_of;
+
+    #[tokio::test]
+    async fn small_compressed_batches_are_merged_only_for_a_cluster() {
+        let partition = partition_of("t", 0);
+        let batches = [0, 1000, 2000].map(|first| batch_of(&[Run(first, 1000)]).readable(&partition));
+        for (purpose, count) in [(Purpose::Produce, 1), (Purpose::Store, 3)] {
+            let mut converter = Converter { purpose, ..Converter::default() };
+            assert_eq!(converter.convert(&partition, &(0..3000), &batches).await.unwrap().len(), count);
+        }
+    }
 
     #[tokio::test]
     async fn whole_batch_is_not_decompressed() {

@@ -6,20 +6,27 @@
 //! archive ─┘                                     └─► archive::ArchiveCopy
 //! ```
 //! A [`Source`] fixes the [`Contents`] of a copy at its start. Its records travel as batches that can be produced as they
-//! are, each with the offsets that its records have in the source. These offsets let a copy continue, translate committed
-//! offsets, and compare both sides.
+//! are, each with the offsets that its records have in the source. These offsets let a copy continue and translate committed
+//! offsets. `compare` finds them again from the records of both sides, for `--verify` and for a copy without its file.
 
 pub mod archive;
 mod batch;
+mod compare;
 mod contents;
 mod convert;
+mod losses;
+mod mapping;
 mod reader;
 mod schemas;
+mod selection;
 mod source;
 mod tally;
 pub mod target;
-mod verify;
 
 pub use contents::Contents;
-pub use source::{GroupChoice, Selection, Source};
+pub use selection::{GroupChoice, Selection};
+pub use source::Source;
 pub use tally::{TopicCopy, TranslatedOffset};
+
+/// Topic in which a schema registry keeps its state.
+pub const SCHEMAS_TOPIC: &str = "_schemas";

@@ -1,6 +1,7 @@
 //! Reads ranges of a source as [`Piece`]s, at a limited rate. A partition that fails does not stop the others.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
@@ -9,12 +10,14 @@ use kr_client::{Client, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_ops::error::OpsError;
 use kr_ops::report::Failure;
 use kr_records::rate::{Rate, RateLimiter};
+use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use crate::archive::RecordFrames;
 use crate::batch::{CopyBatch, Piece, SourceBatch, end_of, repack};
 use crate::contents::Ranges;
 use crate::convert::Converter;
+use crate::losses::truncated;
 
 /// Maximum size of a response to a fetch. The consumer has one pending per broker.
 const FETCH_BYTES: i32 = 4 * 1024 * 1024;
@@ -29,7 +32,7 @@ pub(crate) enum ReadStep {
     /// A partition is unavailable and is retried.
     Delayed(String),
     /// Records were deleted before they were read. Reading continues after them.
-    Gap(Failure),
+    Gap(TopicPartition, Range<i64>),
     /// A partition is no longer read.
     Failed(TopicPartition, Failure),
 }
@@ -40,26 +43,31 @@ pub(crate) enum Input {
     Archive(RecordFrames),
 }
 
-impl Input {
-    /// Starts to read committed records from a cluster.
-    pub fn of_cluster(client: &Client, ranges: &Ranges) -> Self {
-        let mut consumer =
-            Consumer::new(client, ConsumerOptions { max_bytes: FETCH_BYTES, ..Default::default() });
-        let span = |(partition, range): (&TopicPartition, &std::ops::Range<i64>)| OffsetRange {
-            topic_partition: partition.clone(),
-            from: Offset(range.start),
-            until: Some(Offset(range.end)),
-        };
-        consumer.assign(ranges.iter().map(span).collect());
-        Self::Cluster(Box::new(consumer))
-    }
+/// Starts to read offsets of a cluster.
+pub(crate) fn consumer_of(client: &Client, ranges: &Ranges, isolation: IsolationLevel) -> Consumer {
+    let options = ConsumerOptions { isolation, max_bytes: FETCH_BYTES, ..Default::default() };
+    // A few partitions must be able to fill a response, because each one costs a round trip.
+    let share = FETCH_BYTES / i32::try_from(ranges.len().max(1)).unwrap_or(i32::MAX);
+    let mut consumer = Consumer::new(
+        client,
+        ConsumerOptions { partition_max_bytes: options.partition_max_bytes.max(share), ..options },
+    );
+    let span = |(partition, range): (&TopicPartition, &Range<i64>)| OffsetRange {
+        topic_partition: partition.clone(),
+        from: Offset(range.start),
+        until: Some(Offset(range.end)),
+    };
+    consumer.assign(ranges.iter().map(span).collect());
+    consumer
 }
 
 /// Reader of the selected records of a source.
 pub(crate) struct Reader<'a> {
     input: Input,
     /// Offsets that are left to read.
-    ranges: Ranges,
+    pub ranges: Ranges,
+    /// Offsets at which reading has started.
+    pub starts: Vec<(TopicPartition, i64)>,
     pub converter: &'a mut Converter,
     limit: Option<(Rate, RateLimiter)>,
     /// Steps to return, each with the seconds that it takes at the rate.
@@ -68,9 +76,10 @@ pub(crate) struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     pub fn new(input: Input, mut ranges: Ranges, converter: &'a mut Converter, rate: Option<Rate>) -> Self {
+        let starts = ranges.iter().map(|(partition, range)| (partition.clone(), range.start)).collect();
         ranges.retain(|_, range| !range.is_empty());
         let limit = rate.map(|rate| (rate, RateLimiter::new(rate)));
-        Self { input, ranges, converter, limit, ready: VecDeque::new() }
+        Self { input, ranges, starts, converter, limit, ready: VecDeque::new() }
     }
 
     /// Adds a step that is returned before all records.
@@ -128,7 +137,7 @@ impl<'a> Reader<'a> {
                 self.fail(Failure::of(topic_partition.to_string(), &error), topic_partition);
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Deleted(deleted) } => {
-                self.report(ReadStep::Gap(gap(&topic_partition, deleted.start.0..deleted.end.0)));
+                self.report(ReadStep::Gap(topic_partition.clone(), deleted.start.0..deleted.end.0));
                 self.convert(topic_partition, Vec::new(), deleted.end.0).await;
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Truncated(lost) } => {
@@ -200,20 +209,6 @@ fn paced(piece: Piece, seconds: f64) -> Result<Vec<(Piece, f64)>, kr_client::Err
     }
     pieces.last_mut().into_iter().for_each(|(last, _)| last.next = next);
     Ok(pieces)
-}
-
-/// Returns the failure for offsets that the source no longer has.
-pub(crate) fn gap(partition: &TopicPartition, offsets: std::ops::Range<i64>) -> Failure {
-    let (first, last) = (offsets.start, offsets.end - 1);
-    let message = format!("offsets {first} to {last} of {partition} were deleted before they were copied");
-    Failure::new("RECORDS_DELETED", partition.to_string(), message)
-        .hint("the later records are copied; raise the retention of the source while a copy runs")
-}
-
-/// Returns the failure for a source that has lost records that were copied from it.
-pub(crate) fn truncated(partition: &TopicPartition, end: i64) -> Failure {
-    let message = format!("{partition} has lost records that were copied, from offset {end} on");
-    Failure::new("SOURCE_TRUNCATED", partition.to_string(), message).hint("copy the topic to a new target")
 }
 
 #[cfg(test)]

@@ -1,64 +1,40 @@
 //! Determines what a copy contains. The offsets of groups are read before the ends of the partitions, and the schemas
 //! after them, so that the records cover the first and need only the second.
 
+mod checks;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use kr_client::admin::{
     AclOperation, ConfigDetail, ConfigSource, ConfigTarget, GroupType, Listing, OffsetSpec, TopicPartition,
 };
 use kr_client::cluster_view::Topic;
-use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef, StartAt, StopBefore};
+use kr_client::consume::ReadNotice;
+use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef};
 use kr_collections::CollectMap as _;
-use kr_ops::error::OpsError;
+use kr_ops::error::{Kind, OpsError};
 use kr_ops::group::record_times::record_times;
 use kr_ops::manifest::config_value::is_throttle;
 use kr_ops::observer::{Observer, warn_each};
-use kr_ops::report::{Failure, failures, hidden_failure, successes};
+use kr_ops::report::{Failure, Report, failures, hidden_failure, successes};
 use kr_ops::review::copies::RETAINING_CONFIGS;
-use kr_ops::topic::partition_set::{PartitionSet, unknown_partition};
-use kr_records::filter::Filter;
 use kr_records::newest;
-use kr_records::rate::Rate;
 use kr_records::schemas::{DecoderOptions, RecordDecoder};
 use kr_registry::Registry;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::archive::Archive;
-use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
-use crate::convert::Converter;
-use crate::reader::{Input, ReadStep, Reader, gap, truncated};
-use crate::schemas::SourceSchemas;
-
-/// Part of the topics to copy.
-#[derive(Debug)]
-pub struct Selection {
-    /// Position to start at in each partition.
-    pub start: StartAt,
-    /// Position to stop at, besides the current end.
-    pub stop: Option<StopBefore>,
-    /// Partitions; all if empty.
-    pub partitions: Vec<PartitionSet>,
-    /// Condition for records.
-    pub filter: Option<Filter>,
-    /// Number of the newest records of all partitions to which the copy is limited.
-    pub tail: Option<usize>,
-    /// Groups whose offsets are copied.
-    pub groups: GroupChoice,
-    /// Maximum rate of reading.
-    pub rate: Option<Rate>,
-    /// Start, filter and tail as the user has typed them.
-    pub text: String,
-}
-
-/// Groups whose offsets are copied.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum GroupChoice {
-    /// All groups with offsets in the topics.
-    All,
-    /// These groups, which may be none.
-    Named(Vec<String>),
-}
+use crate::contents::{
+    Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, TOMBSTONE_RETENTION, partition_of,
+};
+use crate::convert::{Converter, Purpose};
+use crate::losses::{open_transaction, truncated};
+use crate::reader::{Input, ReadStep, Reader, consumer_of};
+use crate::schemas::{SourceSchemas, StrayIds};
+use crate::selection::{GroupChoice, Selection};
+use crate::tally::{Tally, TopicCopy, length};
 
 enum Origin {
     Cluster(Client),
@@ -76,57 +52,57 @@ pub struct Source {
     pub(crate) converter: Converter,
     /// Partitions that an archive has only partly, so that committed offsets cannot be translated.
     pub(crate) incomplete: BTreeSet<TopicPartition>,
-    /// True if the copy has no other end than that of the partitions in a cluster.
-    ends_with_log: bool,
-    /// True if records are left out between those that are copied.
-    pub(crate) is_filtered: bool,
-    /// True if only the newest records are selected.
-    pub(crate) has_tail: bool,
-    pub(crate) rate: Option<Rate>,
+    /// Known differences to the cluster that the records come from.
+    shortcomings: Vec<Failure>,
+    /// The selection, whose filter is in the converter.
+    pub(crate) selection: Selection,
     origin: Origin,
 }
 
-impl Selection {
-    /// Returns the selected partitions of a topic, and adds a failure if it lacks one.
-    fn partitions_of(&self, name: &str, count: i32, failures: &mut Vec<Failure>) -> Vec<i32> {
-        let missing = self.partitions.iter().find_map(|set| set.first_from(count));
-        let size = usize::try_from(count).unwrap_or(0);
-        failures.extend(missing.map(|index| unknown_partition(&partition_of(name, index), size)));
-        let has = |index: &i32| self.partitions.iter().any(|set| set.contains(PartitionId(*index)));
-        (0..count).filter(|index| self.partitions.is_empty() || has(index)).collect()
-    }
-}
-
 impl Source {
-    fn new(origin: Origin, contents: Contents, selection: &Selection) -> Self {
-        Self {
-            contents,
-            failures: Vec::new(),
-            schemas: None,
-            converter: Converter::default(),
-            incomplete: BTreeSet::new(),
-            ends_with_log: matches!(origin, Origin::Cluster(_)) && selection.stop.is_none(),
-            is_filtered: selection.filter.is_some() || selection.tail.is_some(),
-            has_tail: selection.tail.is_some(),
-            origin,
-            rate: selection.rate,
-        }
+    fn new(
+        origin: Origin,
+        contents: Contents,
+        mut selection: Selection,
+        schemas: Option<SourceSchemas>,
+    ) -> Self {
+        let decoder = || {
+            let registry = schemas.as_ref().and_then(|schemas| schemas.registry.clone());
+            let known = schemas.as_ref().map(SourceSchemas::parse_all).unwrap_or_default();
+            RecordDecoder::new(DecoderOptions { registry, known, ..Default::default() })
+        };
+        let converter = Converter {
+            filter: selection.filter.take().map(|filter| (filter, decoder())),
+            stray_ids: (selection.has_schemas && schemas.is_none()).then(StrayIds::default),
+            codec: selection.codec,
+            ..Converter::default()
+        };
+        let schemas = schemas.filter(|_| selection.has_schemas);
+        let (failures, incomplete, shortcomings) = Default::default();
+        Self { contents, failures, schemas, converter, incomplete, shortcomings, selection, origin }
     }
 
     /// Looks up the offsets, configs and groups of topics in a cluster.
     pub async fn of_cluster(
         (client, registry): (&Client, Option<Registry>),
         mut topics: Vec<Topic>,
-        mut selection: Selection,
+        selection: Selection,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
         let cluster_id = client.view().cluster_id.clone();
-        let contents = Contents { cluster_id, selection: selection.text.clone(), ..Contents::default() };
-        let mut source = Self::new(Origin::Cluster(client.clone()), contents, &selection);
-        let decoder = RecordDecoder::new(DecoderOptions { registry: registry.clone(), ..Default::default() });
-        source.converter.filter = selection.filter.take().map(|filter| (filter, decoder));
-        source.schemas = registry.map(SourceSchemas::of_registry);
-
+        let contents = Contents {
+            cluster_id,
+            selection: selection.text.clone(),
+            has_all_groups: selection.groups == GroupChoice::All,
+            started_ms: Some(jiff::Timestamp::now().as_millisecond()),
+            ..Contents::default()
+        };
+        let mut source = Self::new(
+            Origin::Cluster(client.clone()),
+            contents,
+            selection,
+            registry.map(SourceSchemas::of_registry),
+        );
         // Without this check, a topic that cannot be read would still be created in the target.
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
         source.failures = failures(kr_ops::denied::topics(client, &names, AclOperation::Read, "read").await);
@@ -135,10 +111,10 @@ impl Source {
             return Ok(source);
         }
         source.read_topics(client, &topics).await?;
-        let active = source.read_groups(client, &selection.groups).await?;
-        source.read_offsets(client, &selection, observer).await?;
+        let active = source.read_groups(client).await?;
+        source.read_offsets(client).await?;
         source.read_leader_epochs(client).await;
-        source.check_groups(&selection.groups);
+        source.check_groups();
         let active = active.iter().filter(|id| source.contents.groups.contains_key(*id));
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
         warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
@@ -156,14 +132,18 @@ impl Source {
                 let entries = entries.iter().flatten().filter(|entry| wanted(&entry.name, entry.source));
                 entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect_map()
             };
-            let own = values(&|name, source| source == ConfigSource::Topic && !is_throttle(name));
+            let own = values(&|name, source| {
+                source == ConfigSource::Topic && !is_throttle(name) && !self.selection.excludes_config(name)
+            });
             let described = SourceTopic {
                 id: topic.id.map(|id| id.to_string()),
                 partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
                 replication_factor: i16::try_from(reassignments.replication_factor(topic))
                     .unwrap_or(i16::MAX),
                 configs: entries.is_some().then_some(own),
-                effective_configs: values(&|name, _| RETAINING_CONFIGS.contains(&name)),
+                effective_configs: values(&|name, _| {
+                    RETAINING_CONFIGS.contains(&name) || name == TOMBSTONE_RETENTION
+                }),
                 ..SourceTopic::default()
             };
             self.contents.topics.insert(topic.name.clone(), described);
@@ -172,7 +152,8 @@ impl Source {
     }
 
     /// Reads the committed offsets, and returns the groups that have members.
-    async fn read_groups(&mut self, client: &Client, choice: &GroupChoice) -> Result<Vec<String>, OpsError> {
+    async fn read_groups(&mut self, client: &Client) -> Result<Vec<String>, OpsError> {
+        let choice = &self.selection.groups;
         let mut types: BTreeMap<String, GroupType> = match choice {
             GroupChoice::Named(ids) if ids.is_empty() => return Ok(Vec::new()),
             GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map(),
@@ -189,8 +170,7 @@ impl Source {
             listed.retain(|group| types.contains_key(&group.id));
         }
         for group in &listed {
-            let is_share = group.group_type.as_deref().is_some_and(|name| name.eq_ignore_ascii_case("share"));
-            types.insert(group.id.clone(), if is_share { GroupType::Share } else { GroupType::Classic });
+            types.insert(group.id.clone(), group_type_of(group.group_type.as_deref()));
         }
         for (id, offsets) in successes(client.offsets_of_groups(&types).await, &mut self.failures) {
             let offsets = offsets.into_iter().map(|(partition, committed)| SourceOffset {
@@ -207,37 +187,28 @@ impl Source {
         Ok(listed.into_iter().map(|group| group.id).collect())
     }
 
-    async fn read_offsets(
-        &mut self,
-        client: &Client,
-        selection: &Selection,
-        observer: &mut dyn Observer,
-    ) -> Result<(), OpsError> {
-        let mut plans = Vec::new();
+    async fn read_offsets(&mut self, client: &Client) -> Result<(), OpsError> {
+        let (selection, mut plans) = (&self.selection, Vec::new());
         for (name, topic) in &self.contents.topics {
-            let indexes = selection.partitions_of(name, topic.partitions, &mut self.failures);
-            plans.extend(indexes.into_iter().map(|index| ReadPlan {
-                topic_partition: partition_of(name, index),
-                start: selection.start,
-                to_the_end: true,
-                stop: selection.stop,
-            }));
+            self.failures.extend(selection.missing_partition(name, topic.partitions));
+            plans.extend((0..topic.partitions).filter(|index| selection.has_partition(*index)).map(
+                |index| ReadPlan {
+                    topic_partition: partition_of(name, index),
+                    start: selection.start,
+                    to_the_end: true,
+                    stop: selection.stop,
+                },
+            ));
         }
         let located =
             successes(client.spans_of(&plans, IsolationLevel::ReadCommitted).await, &mut self.failures);
-        let hidden = located.iter().filter(|(_, span)| span.open_transaction().is_some());
-        warn_each(
-            observer,
-            hidden.map(|(partition, _)| {
-                format!(
-                    "{partition} is copied only up to its open transaction; copy again when that has ended"
-                )
-            }),
-        );
         for (partition, span) in located {
             let end = span.range.until.unwrap_or(span.range.from).0;
             let Some(topic) = self.contents.topics.get_mut(&*partition.topic) else { continue };
             topic.offsets.insert(partition.partition.0, span.range.from.0.min(end)..end);
+            if let Some(ReadNotice::BehindTransaction(hidden)) = span.open_transaction() {
+                topic.hidden_offsets.insert(partition.partition.0, length(&(hidden.start.0..hidden.end.0)));
+            }
         }
         if let Some(count) = selection.tail {
             self.keep_newest(client, &plans, count).await?;
@@ -278,7 +249,7 @@ impl Source {
     ) -> Result<(), Failure> {
         let offsets = self.contents.topics.get(&*partition.topic).map(|topic| &topic.offsets);
         let end = offsets.and_then(|offsets| offsets.get(&partition.partition.0)).map(|range| range.end);
-        let mut end = end.filter(|_| self.ends_with_log);
+        let mut end = end.filter(|_| self.client().is_some() && self.selection.stop.is_none());
         if let (Some(client), Some(epoch)) = (self.client(), epoch)
             && self.contents.leader_epoch(partition) > Some(epoch)
         {
@@ -323,45 +294,52 @@ impl Source {
     pub async fn of_archive(
         mut archive: Archive,
         is_wanted: &dyn Fn(&str) -> bool,
-        mut selection: Selection,
-        observer: &mut dyn Observer,
+        selection: Selection,
     ) -> Result<Self, OpsError> {
         let (mut contents, mut failures) = (archive.contents.clone(), Vec::new());
         contents.selection = [contents.selection.as_str(), &selection.text].join(" ").trim().to_owned();
         contents.topics.retain(|name, _| is_wanted(name));
         for (name, topic) in &mut contents.topics {
-            let selected = selection.partitions_of(name, topic.partitions, &mut failures);
-            topic.offsets.retain(|index, _| selected.binary_search(index).is_ok());
+            failures.extend(selection.missing_partition(name, topic.partitions));
+            topic.offsets.retain(|index, _| selection.has_partition(*index));
+            topic
+                .hidden_offsets
+                .retain(|index, _| selection.has_partition(*index) && selection.stop.is_none());
+            topic
+                .configs
+                .iter_mut()
+                .for_each(|configs| configs.retain(|key, _| !selection.excludes_config(key)));
         }
         if let GroupChoice::Named(ids) = &selection.groups {
             contents.groups.retain(|id, _| ids.contains(id));
+            contents.has_all_groups = false;
         }
-        warn_each(
-            observer,
-            archive.failures.iter().map(|failure| format!("the archive is incomplete: {failure}")),
-        );
-        let mut incomplete = archive.incomplete.clone();
-        incomplete.retain(|partition| contents.range_mut(partition).is_some());
-        failures.extend(incomplete.iter().map(|partition| {
-            let message = format!("the archive has only a part of {partition}, so its groups get no offsets");
-            Failure::new("INCOMPLETE", partition.to_string(), message)
-        }));
         archive.narrow(&mut contents, selection.start, selection.stop).await?;
+        let (mut shortcomings, mut incomplete) =
+            (archive.shortcomings(&contents), archive.incomplete.clone());
+        incomplete.retain(|partition| contents.range_mut(partition).is_some());
+        let (lost, consequence) = match archive.is_salvaged {
+            true => (&mut shortcomings, ""),
+            false => (&mut failures, ", so its groups get no offsets"),
+        };
+        lost.extend(archive.damage());
+        lost.extend(incomplete.iter().map(|partition| {
+            let message = format!("the archive has only a part of {partition}{consequence}");
+            let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
+            Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) }
+        }));
+        incomplete.retain(|_| !archive.is_salvaged);
         let schemas = (!archive.schemas.is_empty()).then(|| SourceSchemas::of_list(archive.schemas.clone()));
-        let known = schemas.as_ref().filter(|_| selection.filter.is_some()).map(SourceSchemas::parse_all);
-        let decoder =
-            RecordDecoder::new(DecoderOptions { known: known.unwrap_or_default(), ..Default::default() });
-        let mut source = Self::new(Origin::Archive(Box::new(archive)), contents, &selection);
-        source.converter.filter = selection.filter.take().map(|filter| (filter, decoder));
-        (source.schemas, source.failures, source.incomplete) = (schemas, failures, incomplete);
-        source.check_groups(&selection.groups);
+        let mut source = Self::new(Origin::Archive(Box::new(archive)), contents, selection, schemas);
+        (source.failures, source.incomplete, source.shortcomings) = (failures, incomplete, shortcomings);
+        source.check_groups();
         Ok(source)
     }
 
     /// Keeps the committed offsets of the selected partitions, and adds a failure for each named group that has none.
-    fn check_groups(&mut self, choice: &GroupChoice) {
+    fn check_groups(&mut self) {
         self.contents.drop_other_offsets();
-        let GroupChoice::Named(ids) = choice else { return };
+        let GroupChoice::Named(ids) = &self.selection.groups else { return };
         for id in ids.iter().filter(|id| !self.contents.groups.contains_key(*id)) {
             if self.failures.iter().all(|failure| failure.target != *id) {
                 let message = format!("group \"{id}\" has no committed offsets in the selected partitions");
@@ -370,9 +348,45 @@ impl Source {
         }
     }
 
-    /// Makes the copy ignore schemas. A filter still uses them.
-    pub fn leave_out_schemas(&mut self) {
-        self.schemas = None;
+    /// Returns a tally with all that the source is known to lack.
+    pub(crate) fn start_tally(&mut self, observer: &mut dyn Observer) -> Tally {
+        let mut tally = Tally::new(std::mem::take(&mut self.failures), self.selection.verifies);
+        for (name, topic) in &self.contents.topics {
+            let hidden = topic.hidden_offsets.iter();
+            self.shortcomings
+                .extend(hidden.map(|(index, count)| open_transaction(&partition_of(name, *index), *count)));
+        }
+        tally.differ(self.shortcomings.drain(..), observer);
+        tally
+    }
+
+    /// Lists the selected topics of an archive, with all that it is known to lack.
+    pub fn list(mut self, observer: &mut dyn Observer) -> Report<TopicCopy> {
+        self.selection.verifies = true;
+        let mut tally = self.start_tally(observer);
+        self.contents.topics.keys().for_each(|name| tally.add_topic(&self.contents, name, name, false));
+        tally.topics.values_mut().for_each(|topic| topic.is_listed = true);
+        if let Some(archive) = self.archive() {
+            observer.note(archive.summary());
+            for (partition, range) in self.contents.ranges() {
+                let stored = archive.stored(&partition, &range);
+                tally.count(&partition, (stored.records, stored.bytes));
+            }
+        }
+        tally.report()
+    }
+
+    /// Returns the offset at which a partition continues after `next`. The newest records may start later.
+    pub(crate) fn continue_at(&self, selected: &Range<i64>, next: i64) -> i64 {
+        if self.selection.tail.is_some() { next.max(selected.start) } else { next }
+    }
+
+    /// Returns the archive, if the source is one.
+    pub(crate) fn archive(&self) -> Option<&Archive> {
+        match &self.origin {
+            Origin::Cluster(_) => None,
+            Origin::Archive(archive) => Some(archive),
+        }
     }
 
     /// Returns the client of the source, if that is a cluster.
@@ -384,20 +398,33 @@ impl Source {
     }
 
     /// Starts to read these offsets.
-    pub(crate) fn read(&mut self, ranges: Ranges) -> Result<Reader<'_>, OpsError> {
+    pub(crate) fn read(&mut self, ranges: Ranges, purpose: Purpose) -> Result<Reader<'_>, OpsError> {
+        self.converter.purpose = purpose;
         let (input, gaps) = match &self.origin {
-            Origin::Cluster(client) => (Input::of_cluster(client, &ranges), Vec::new()),
+            Origin::Cluster(client) => (
+                Input::Cluster(Box::new(consumer_of(client, &ranges, IsolationLevel::ReadCommitted))),
+                Vec::new(),
+            ),
             Origin::Archive(archive) => {
                 let stored = archive.contents.ranges();
                 let gaps = ranges.iter().filter_map(|(partition, range)| {
                     let missing = range.start..stored.get(partition)?.start;
-                    (!missing.is_empty()).then(|| gap(partition, missing))
+                    (!missing.is_empty()).then(|| ReadStep::Gap(partition.clone(), missing))
                 });
                 (Input::Archive(archive.records()?), gaps.collect())
             }
         };
-        let mut reader = Reader::new(input, ranges, &mut self.converter, self.rate);
-        gaps.into_iter().for_each(|gap| reader.report(ReadStep::Gap(gap)));
+        let mut reader = Reader::new(input, ranges, &mut self.converter, self.selection.rate);
+        gaps.into_iter().for_each(|gap| reader.report(gap));
         Ok(reader)
+    }
+}
+
+/// Returns the type with which the offsets of a listed group are read.
+pub(crate) fn group_type_of(listed: Option<&str>) -> GroupType {
+    if listed.is_some_and(|name| name.eq_ignore_ascii_case("share")) {
+        GroupType::Share
+    } else {
+        GroupType::Classic
     }
 }

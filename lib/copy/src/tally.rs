@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_ops::observer::{Event, Observer, StepProgress};
+use kr_ops::error::Kind;
+use kr_ops::observer::{Event, Observer, StepProgress, warn_each};
 use kr_ops::report::{Failure, Report};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::batch::{CopyBatch, Piece};
+use crate::batch::Piece;
 use crate::contents::{Contents, Ranges};
+use crate::losses::{DIFFERENCES, gap, is_purged};
 use crate::reader::ReadStep;
 
 /// Result of the copy of one topic.
@@ -31,6 +33,9 @@ pub struct TopicCopy {
     pub offsets: Vec<TranslatedOffset>,
     /// Records that are equal on both sides; null without `--verify`.
     pub verified: Option<u64>,
+    /// True if the topic of an archive is only listed.
+    #[serde(skip)]
+    pub is_listed: bool,
 }
 
 /// Committed offset of a group on both sides.
@@ -54,6 +59,8 @@ pub(crate) struct Tally {
     pub failures: Vec<Failure>,
     /// Source partitions that were not copied to their end.
     pub failed: BTreeSet<TopicPartition>,
+    /// True if the sides are compared, so that every difference is a failure.
+    pub verifies: bool,
     reading: ReadProgress,
 }
 
@@ -93,8 +100,30 @@ impl ReadProgress {
 
 impl Tally {
     /// Creates a tally with the failures of a source.
-    pub fn new(failures: Vec<Failure>) -> Self {
-        Self { failures, ..Self::default() }
+    pub fn new(failures: Vec<Failure>, verifies: bool) -> Self {
+        Self { failures, verifies, ..Self::default() }
+    }
+
+    /// Reports differences that do not stop a copy: as failures with `--verify`, and otherwise as warnings.
+    pub fn differ(&mut self, differences: impl IntoIterator<Item = Failure>, observer: &mut dyn Observer) {
+        let differences = differences.into_iter();
+        let text = |failure: Failure| {
+            [failure.message].into_iter().chain(failure.hint).collect::<Vec<_>>().join("; ")
+        };
+        match self.verifies {
+            true => {
+                self.failures.extend(differences.map(|failure| Failure { kind: Kind::Condition, ..failure }))
+            }
+            false => warn_each(observer, differences.map(text)),
+        }
+    }
+
+    /// Counts records that are equal on both sides.
+    pub fn count_verified(&mut self, partition: &TopicPartition, records: u64) {
+        self.topics
+            .get_mut(&*partition.topic)
+            .into_iter()
+            .for_each(|topic| *topic.verified.get_or_insert(0) += records);
     }
 
     /// Adds a topic of the contents, with its name in the target.
@@ -147,17 +176,21 @@ impl Tally {
                 return Some(piece);
             }
             ReadStep::Delayed(reason) => observer.warn(format!("{reason}; trying again")),
-            ReadStep::Gap(failure) => self.failures.push(failure),
+            ReadStep::Gap(partition, offsets) if is_purged(&partition) => {
+                observer
+                    .warn(format!("{}, which is usual for Kafka Streams", gap(&partition, &offsets).message));
+            }
+            ReadStep::Gap(partition, offsets) => self.failures.push(gap(&partition, &offsets)),
             ReadStep::Failed(partition, failure) => self.fail(partition, failure),
         }
         None
     }
 
-    /// Counts a batch that the target has.
-    pub fn count(&mut self, partition: &TopicPartition, batch: &CopyBatch) {
+    /// Counts records that the target has.
+    pub fn count(&mut self, partition: &TopicPartition, (records, bytes): (usize, usize)) {
         if let Some(topic) = self.topics.get_mut(&*partition.topic) {
-            topic.records += batch.count() as u64;
-            *topic.bytes.get_or_insert(0) += batch.bytes.len() as u64;
+            topic.records += records as u64;
+            *topic.bytes.get_or_insert(0) += bytes as u64;
         }
     }
 
@@ -178,6 +211,12 @@ impl Tally {
                 || failed.get(topic.source.as_str()).is_none_or(|count| *count < topic.partitions)
         };
         let items = self.topics.values().filter(has_result).cloned().collect();
-        Report { failures: self.failures.clone(), ..Report::of(items) }
+        let mut failures = self.failures.clone();
+        for failure in
+            failures.iter_mut().filter(|failure| self.verifies && DIFFERENCES.contains(&&*failure.name))
+        {
+            failure.kind = Kind::Condition;
+        }
+        Report { failures, ..Report::of(items) }
     }
 }

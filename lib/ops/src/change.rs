@@ -265,6 +265,8 @@ pub struct CopiedTopic {
     pub has_other_records: bool,
     /// Timestamp of the oldest record to copy, if it is known.
     pub oldest_ms: Option<i64>,
+    /// Size of the largest partition, if the records come from an archive.
+    pub restored_bytes: Option<i64>,
     /// Effective configs in the source, as far as they are known.
     pub source_configs: BTreeMap<String, String>,
     /// Effective configs in the target, as far as they are known.

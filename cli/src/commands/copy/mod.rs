@@ -16,6 +16,7 @@ use kr_records::rate::{Rate, parse_rate};
 
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
+use crate::record_options::compression::Compression;
 use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::selection::topics::TopicSelection;
 
@@ -25,7 +26,7 @@ Examples:
   kr copy orders --from prod --tail 1000 --no-groups
   kr copy orders --as orders-eu --where 'header(\"region\") == \"eu\"'
   kr copy --regex '.*' --to-archive backup.kra
-  kr copy --from-archive backup.kra --dry-run";
+  kr copy --from-archive backup.kra --list";
 
 const SIDES: &str = "Source and target";
 const SELECTION: &str = "Selection";
@@ -60,6 +61,21 @@ pub struct CopyArgs {
     /// Also copy to topics that have other records
     #[arg(long, help_heading = SIDES)]
     append: bool,
+    /// Compress the copies with this codec [default: as in the source]
+    #[arg(short = 'z', long, value_name = "CODEC", value_enum, help_heading = SIDES)]
+    compression: Option<Compression>,
+    /// Allow other schema ids in keys, although producers then choose other partitions
+    #[arg(long, conflicts_with_all = ["no_schemas", "to_archive"], help_heading = SIDES)]
+    rewrite_keys: bool,
+    /// Restore the intact part of a damaged or incomplete archive
+    #[arg(long, requires = "from_archive", conflicts_with_all = ["from", "to_archive", "tail"], help_heading = SIDES)]
+    salvage: bool,
+    /// Leave out these topics; * matches any text; may be repeated
+    #[arg(long = "exclude", value_name = "TOPIC", help_heading = SELECTION)]
+    excluded_topics: Vec<String>,
+    /// Neither copy nor compare these configs; * matches any text; may be repeated
+    #[arg(long = "exclude-config", value_name = "KEY", help_heading = SELECTION)]
+    excluded_configs: Vec<String>,
     /// Only copy these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", help_heading = SELECTION)]
     partitions: Vec<PartitionSet>,
@@ -87,13 +103,16 @@ pub struct CopyArgs {
     /// Copy no schemas, and leave the schema ids in the records as they are
     #[arg(long, help_heading = SELECTION)]
     no_schemas: bool,
-    /// Compare all records of both sides afterwards; with --dry-run, only compare
+    /// Check the archive and list its topics, without a cluster
+    #[arg(long, requires = "from_archive", conflicts_with_all = NOT_FOR_LISTS)]
+    list: bool,
+    /// Compare records, offsets, configs and schemas of both sides afterwards; with --dry-run, only compare
     #[arg(long)]
     verify: bool,
     /// Maximum rate of reading per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     rate: Option<Rate>,
-    /// Directory of the files with which a copy to a cluster continues [default: ~/.local/state/kr/copies]
+    /// Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
     #[arg(long, value_name = "DIR")]
     progress_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -103,6 +122,27 @@ pub struct CopyArgs {
 /// Options that conflict with an archive as the target.
 const ONLY_TO_CLUSTERS: [&str; 7] =
     ["to", "from_archive", "name", "replication_factor", "configs", "append", "progress_dir"];
+
+/// Options that have no effect on the list of an archive.
+const NOT_FOR_LISTS: [&str; 17] = [
+    "from",
+    "to",
+    "to_archive",
+    "name",
+    "replication_factor",
+    "configs",
+    "append",
+    "compression",
+    "rewrite_keys",
+    "excluded_configs",
+    "offset",
+    "until",
+    "tail",
+    "condition",
+    "verify",
+    "rate",
+    "progress_dir",
+];
 
 impl Item for TopicCopy {
     const KIND: &'static str = "kr.copy/v1";
@@ -116,6 +156,7 @@ impl Item for TopicCopy {
         ("GROUPS", |row| Cell::number(row.offsets.chunk_by(|a, b| a.group == b.group).count())),
         ("VERIFIED", |row| Cell::maybe(row.verified)),
         ("OUTCOME", |row| match (row.created, row.records) {
+            _ if row.is_listed => Cell::text("stored"),
             (true, _) => Cell::done("created"),
             (false, 0) => Cell::text("nothing new"),
             (false, _) => Cell::done("extended"),
@@ -130,6 +171,10 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
     check_sides(args, context)?;
     let selected = context.global.clone();
     let source = source::open(args, context).await?;
+    if args.list {
+        let report = source.list(context);
+        return show(args, report, context);
+    }
     if let Some(path) = &args.to_archive {
         return to_archive(args, source, Some(path.as_path()).filter(|path| *path != "-"), context).await;
     }
@@ -188,6 +233,8 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         replication_factor: args.replication_factor,
         configs: args.configs.iter().cloned().collect(),
         appends: args.append,
+        rewrites_keys: args.rewrite_keys,
+        only_compares: args.verify && args.change.dry_run,
         cluster: cluster_identity(&client, &context.environment),
         progress_dir,
         delivery_timeout: context.global.timeout.unwrap_or(ProducerOptions::default().delivery_timeout),
@@ -234,10 +281,10 @@ async fn to_archive(
     show(args, report, context)
 }
 
-/// Prints the report. Differences that `--verify` has found give exit code 3.
+/// Prints the report. Differences that `--verify` or `--list` has found give exit code 3.
 fn show(args: &CopyArgs, report: Report<TopicCopy>, context: &mut Context) -> Result<Exit, CliError> {
     let exit = context.show(&Report {
-        applied: Some(!args.change.dry_run),
+        applied: (!args.list).then_some(!args.change.dry_run),
         items: report.items,
         failures: report.failures.clone(),
     })?;

@@ -1,37 +1,59 @@
 //! Opens the source of `kr copy`, and selects its topics, records and groups.
 
+use std::collections::BTreeSet;
 use std::fs::File;
-use std::io;
-use std::path::Path;
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use kr_client::admin::Listing;
-use kr_copy::archive::Archive;
-use kr_copy::{GroupChoice, Selection, Source};
+use kr_copy::archive::{Archive, starts_like_archive};
+use kr_copy::{GroupChoice, SCHEMAS_TOPIC, Selection, Source};
+use kr_ops::manifest::is_reserved_topic;
 use kr_ops::report::hidden_failure;
+use kr_text::list::comma_separated;
 use kr_text::shell::option;
+use kr_text::wildcard;
 
 use super::CopyArgs;
 use crate::commands::prelude::*;
 use crate::record_options::{filter, window};
 
-/// Topic in which a schema registry keeps its state.
-const SCHEMAS_TOPIC: &str = "_schemas";
-
 /// Opens the source. The context then has its cluster, if it is one.
 pub async fn open(args: &CopyArgs, context: &mut Context) -> Result<Source, CliError> {
-    let selection = selection(args)?;
-    let mut source = match &args.from_archive {
-        Some(path) => of_archive(args, path, selection, context).await?,
-        None => of_cluster(args, selection, context).await?,
-    };
-    if args.no_schemas {
-        source.leave_out_schemas();
+    let selection = selection(args, context)?;
+    match &args.from_archive {
+        Some(path) => of_archive(args, path, selection, context).await,
+        None => of_cluster(args, selection, context).await,
     }
-    Ok(source)
 }
 
-fn selection(args: &CopyArgs) -> Result<Selection, CliError> {
+/// Returns the directory for large temporary files. The usual one is often in memory.
+fn temp_dir(context: &Context) -> PathBuf {
+    let directory =
+        context.environment.var("TMPDIR").map(Into::into).or_else(|| context.environment.cache_dir());
+    directory
+        .filter(|directory| std::fs::create_dir_all(directory).is_ok())
+        .unwrap_or_else(std::env::temp_dir)
+}
+
+/// Returns those of the topics that `--exclude` leaves out, and warns of a pattern that matches none.
+fn excluded(args: &CopyArgs, topics: &[&String], context: &mut Context) -> BTreeSet<String> {
+    let mut excluded = BTreeSet::new();
+    for pattern in &args.excluded_topics {
+        let mut matching = topics.iter().filter(|name| wildcard::matches(pattern, name)).peekable();
+        if matching.peek().is_none() {
+            context.warn(&format!(
+                "warning: {} matches no topic; only * is a wildcard",
+                option("--exclude", pattern)
+            ));
+        }
+        excluded.extend(matching.map(|name| (*name).clone()));
+    }
+    excluded
+}
+
+fn selection(args: &CopyArgs, context: &Context) -> Result<Selection, CliError> {
     let now = Timestamp::now();
     let window = window::of_options(args.offset.as_deref(), args.until.as_deref(), now)?.checked()?;
     let tail = args.tail.map(|count| count.to_string());
@@ -51,6 +73,11 @@ fn selection(args: &CopyArgs) -> Result<Selection, CliError> {
         groups: if wants_all { GroupChoice::All } else { GroupChoice::Named(args.groups.clone()) },
         rate: args.rate,
         text: text.join(" "),
+        excluded_configs: args.excluded_configs.clone(),
+        has_schemas: !args.no_schemas,
+        codec: args.compression.map(|compression| compression.codec()),
+        verifies: args.verify,
+        temp_dir: temp_dir(context),
     })
 }
 
@@ -68,6 +95,8 @@ async fn of_cluster(
     let client = context.client().await?;
     let mut failures = Vec::new();
     let mut topics = args.topics.find_existing(context, false, &mut failures).await?;
+    let excluded = excluded(args, &topics.iter().map(|topic| &topic.name).collect::<Vec<_>>(), context);
+    topics.retain(|topic| !excluded.contains(&topic.name));
     if let Some(topic) = topics.iter().find(|topic| topic.is_internal) {
         return Err(CliError::new(
             Kind::Refused,
@@ -77,7 +106,19 @@ async fn of_cluster(
     }
     if args.topics.is_pattern() {
         if topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0 {
-            context.note(&format!("left out {SCHEMAS_TOPIC}: schemas are copied through the registries"));
+            context.note(&format!(
+                "left out {SCHEMAS_TOPIC}: schemas are copied only through a configured registry"
+            ));
+        }
+        let is_of_cluster = |name: &&String| {
+            is_reserved_topic(name)
+                || ["_confluent*", "_redpanda*", "mm2-*.internal", "*.checkpoints.internal"]
+                    .iter()
+                    .any(|pattern| wildcard::matches(pattern, name))
+        };
+        let names = comma_separated(topics.iter().map(|topic| &topic.name).filter(is_of_cluster));
+        if !names.is_empty() {
+            context.warn(&format!("warning: these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
         }
         let hidden = client.hidden(Listing::Topics).await;
         failures.extend(
@@ -106,18 +147,24 @@ async fn of_archive(
     let name = if path == "-" { "standard input".to_owned() } else { path.display().to_string() };
     let file = regular_file(path, context).await;
     let file = file.map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
-    let archive = Archive::open(file, &name, context).await?;
+    let archive = match args.salvage || args.list {
+        true => Archive::salvage(file, &name, context).await?,
+        false => Archive::open(file, &name, context).await?,
+    };
+    let excluded = excluded(args, &archive.contents.topics.keys().collect::<Vec<_>>(), context);
     let patterns = args.topics.patterns(context)?;
     let has = |name: &str| archive.contents.topics.contains_key(name);
     let missing =
         patterns.iter().filter(|(text, pattern)| pattern.is_literal() && !has(text)).map(|(topic, _)| {
             Failure::new("UNKNOWN_TOPIC", topic, format!("{name} has no topic \"{topic}\""))
-                .hint("--dry-run without a topic lists those that it has")
+                .hint("--list without a topic shows those that it has")
         });
     let failures: Vec<Failure> = missing.collect();
-    let is_wanted =
-        |name: &str| args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name));
-    let mut source = Source::of_archive(archive, &is_wanted, selection, context).await?;
+    let is_wanted = |name: &str| {
+        !excluded.contains(name)
+            && (args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name)))
+    };
+    let mut source = Source::of_archive(archive, &is_wanted, selection).await?;
     let is_empty_list = patterns.is_empty() && !args.topics.is_empty();
     if source.contents.topics.is_empty() && failures.is_empty() && !is_empty_list {
         return Err(no_matches());
@@ -133,12 +180,18 @@ async fn regular_file(path: &Path, context: &mut Context) -> io::Result<File> {
         false if path.metadata()?.is_file() => return File::open(path),
         false => Box::new(File::open(path)?),
     };
-    // The usual directory for temporary files is often in memory.
-    let directory =
-        context.environment.var("TMPDIR").map(Into::into).or_else(|| context.environment.cache_dir());
-    let directory = directory.filter(|directory| std::fs::create_dir_all(directory).is_ok());
-    let mut file = tempfile::tempfile_in(directory.unwrap_or_else(std::env::temp_dir))?;
-    tokio::task::spawn_blocking(move || io::copy(&mut pipe, &mut file).map(|_| file)).await?
+    let mut file = tempfile::tempfile_in(temp_dir(context))?;
+    let save = move || {
+        let mut start = Vec::new();
+        pipe.by_ref().take(16).read_to_end(&mut start)?;
+        file.write_all(&start)?;
+        // The start is enough to refuse any other stream, which may be endless.
+        if starts_like_archive(&start) {
+            io::copy(&mut pipe, &mut file)?;
+        }
+        Ok(file)
+    };
+    tokio::task::spawn_blocking(save).await?
 }
 
 fn no_matches() -> CliError {

@@ -54,3 +54,74 @@ fn dev_cluster_loads_an_archive_once() {
     clusters.done(up);
     assert_eq!(clusters.values("orders -c third -g billing"), "7 8 9 10");
 }
+
+#[test]
+fn earlier_runs_and_the_intact_part_of_a_damaged_archive_are_restored() {
+    let clusters = Clusters::with_orders("");
+    let backup = || {
+        clusters.done("copy orders -c old --to-archive a.kra");
+        std::fs::read(clusters.0.home.path().join("a.kra")).unwrap()
+    };
+    let first = backup();
+    // A crash of the machine can leave zeros, which the next run replaces.
+    clusters.write("a.kra", [&first[..], &[0; 100]].concat());
+    clusters.produce("orders -c old -p 0", 10..12);
+    let mut second = backup();
+    clusters.done("dev down --name old");
+    assert_eq!(clusters.item("copy --from-archive a.kra --list")["records"], 10);
+
+    clusters.write("cut.kra", &second[..second.len() - 1]);
+    clusters.says("copy --from-archive cut.kra -c new", 1, &["only the earlier runs", "--salvage"]);
+    assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
+    assert_eq!(clusters.item("copy --from-archive cut.kra -c new --salvage")["records"], 2);
+
+    second[first.len() - 40] ^= 1;
+    clusters.write("bad.kra", second);
+    clusters.says("copy --from-archive bad.kra --list", 3, &["is damaged from byte"]);
+    clusters.says(
+        "copy --from-archive bad.kra -c new --as part --salvage --verify",
+        3,
+        &["is damaged from byte"],
+    );
+    assert_eq!(clusters.values("part -c new"), "10 11");
+}
+
+#[test]
+fn restore_asks_if_retention_would_delete_it_and_fills_an_emptied_topic() {
+    let clusters = Clusters::with_orders("");
+    clusters.send("orders -c old -p 1 -J", r#"{"value":"old","timestamp":1000}"#);
+    clusters.done("copy orders -c old --to-archive a.kra");
+    let restore = "copy --from-archive a.kra -c new";
+    clusters.says(&format!("{restore} -C retention.ms=86400000"), 6, &["will soon delete", "--yes"]);
+    clusters.done(restore);
+    clusters.done("topic trim orders -c new --to end --yes");
+    clusters.says(&format!("{restore} --verify"), 0, &["has been emptied"]);
+    assert_eq!(clusters.values("orders -c new -p 0"), "2 3 4 5 6 7 8 9");
+    assert_eq!(clusters.done("offset export billing -c new"), "orders,0,11\n");
+}
+
+#[test]
+fn archives_of_consecutive_ranges_make_no_group_skip_records() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("group create audit -c old -t orders:0 --to 8 --yes");
+    for range in ["2:7", "7:10"] {
+        clusters.done(&format!("copy orders -c old -p 0 --offset {range} --to-archive {range}.kra"));
+        clusters.done(&format!("copy --from-archive {range}.kra -c new --append --yes --verify"));
+    }
+    assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
+    assert_eq!(clusters.values("orders -c new -g audit"), "8 9");
+}
+
+#[test]
+fn older_archive_after_a_newer_one_fails() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("copy orders -c old --to-archive older.kra");
+    clusters.done("topic trim orders -c old --to end --yes");
+    clusters.produce("orders -c old -p 0", 10..12);
+    clusters.done("copy orders -c old --to-archive newer.kra");
+    clusters.done("copy --from-archive newer.kra -c new");
+    for _ in 0..2 {
+        clusters.says("copy --from-archive older.kra -c new --append", 1, &["already has later records"]);
+        clusters.forget();
+    }
+}

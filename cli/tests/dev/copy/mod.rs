@@ -2,9 +2,13 @@
 
 mod archives;
 mod losses;
+mod machines;
+mod nights;
 mod random;
 mod rights;
 mod schemas;
+mod targets;
+mod verify;
 
 use std::process::Output;
 use std::time::Duration;
@@ -12,6 +16,10 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::{User, text, within, words};
+
+/// Options of clusters and of a topic with which compaction starts at once.
+const CLEANER: &str = "--set log.cleaner.backoff.ms=20";
+const COMPACTED: &str = "-p 1 -C cleanup.policy=compact -C segment.ms=1 -C min.cleanable.dirty.ratio=0.001";
 
 /// User who has both clusters, and runs commands in the home directory.
 struct Clusters(User);
@@ -58,6 +66,48 @@ impl Clusters {
         assert!(texts.iter().all(|part| message.contains(part)), "{line}: {message}");
     }
 
+    fn address(&self, name: &str) -> String {
+        self.item(&format!("dev env --name {name}"))["variables"]["KAFKA_BOOTSTRAP_SERVERS"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    }
+
+    /// Removes the progress files, as a new container does.
+    fn forget(&self) {
+        let directory = self.0.home.path().join(".local/state/kr/copies");
+        std::fs::remove_dir_all(directory).expect("a copy has stored its progress");
+    }
+
+    fn write(&self, name: &str, text: impl AsRef<[u8]>) {
+        std::fs::write(self.0.home.path().join(name), text).unwrap();
+    }
+
+    /// Passes a text to `kr produce`.
+    fn send(&self, line: &str, text: impl AsRef<[u8]>) {
+        self.write("input", text);
+        self.done(&format!("produce {line} input"));
+    }
+
+    /// Registers an Avro record with one field, given as `NAME:TYPE`.
+    fn register(&self, line: &str, field: &str) {
+        let (name, kind) = field.split_once(':').unwrap();
+        self.write(
+            "a.avsc",
+            format!(r#"{{"type":"record","name":"A","fields":[{{"name":"{name}","type":"{kind}"}}]}}"#),
+        );
+        self.done(&format!("schema register {line} a.avsc"));
+    }
+
+    /// Deletes a key of `users` in `old`, and waits until compaction has removed its tombstone too.
+    fn erase(&self, key: &str) {
+        self.send("users -c old -K : -Z", format!("{key}:"));
+        assert!(within(Duration::from_secs(120), || {
+            self.send("users -c old -K :", "filler:1");
+            !self.done("consume users -c old -f %k\\n").lines().any(|found| found == key)
+        }));
+    }
+
     fn produce(&self, line: &str, values: std::ops::Range<u32>) {
         self.0.produce_with(&words(line), values);
     }
@@ -80,7 +130,11 @@ fn second_run_copies_what_is_new_and_does_not_rewind_a_group() {
     clusters.produce("orders -c old -p 0", 10..12);
     assert_eq!(clusters.values("orders -c new -g billing --commit -n 2"), "5 6");
     clusters.says(copy, 6, &["--yes"]);
-    clusters.says(&format!("{copy} --yes --verify"), 0, &["keeps offset 5 in orders-0"]);
+    clusters.says(
+        &format!("{copy} --yes --verify"),
+        3,
+        &["keeps offset 5 in orders-0", "is at offset 5 instead of 3"],
+    );
     assert_eq!(clusters.values("orders -c new -g billing"), "7 8 9 10 11");
 }
 
@@ -186,6 +240,7 @@ fn open_transaction_ends_a_copy_and_the_next_run_adds_its_records() {
     clusters.produce("orders -c old -p 0", 11..12);
     let copy = "copy orders --from old --to new --no-groups";
     clusters.says(copy, 0, &["orders-0 is copied only up to its open transaction"]);
+    clusters.says(&format!("{copy} --verify"), 3, &["hides up to 2 records"]);
     assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9");
     clusters.done("dev heal --name old");
     clusters.done("txn terminate shop -c old --yes");

@@ -2,6 +2,15 @@
 
 use super::Clusters;
 
+impl Clusters {
+    /// Creates the context `NAME-mover` for the user `mover` of a cluster.
+    fn import_mover(&self, name: &str) {
+        let variables = self.done(&format!("dev env --name {name} --user mover"));
+        let file = variables.lines().find_map(|line| line.strip_prefix("export KR_JAVA_CONFIG=")).unwrap();
+        self.done(&format!("context import java {file} --name {name}-mover"));
+    }
+}
+
 #[test]
 fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
     let clusters = Clusters::with_orders("--secure plain");
@@ -21,9 +30,7 @@ fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
         denials.iter().for_each(|denial| {
             drop(clusters.done(&format!("acl add -c {name} --deny mover {denial} --yes")))
         });
-        let variables = clusters.done(&format!("dev env --name {name} --user mover"));
-        let file = variables.lines().find_map(|line| line.strip_prefix("export KR_JAVA_CONFIG=")).unwrap();
-        clusters.done(&format!("context import java {file} --name {name}-mover"));
+        clusters.import_mover(name);
     }
     let copy =
         "copy orders unreadable uncreatable configless --from old-mover --to new-mover -g billing -g audit";
@@ -38,4 +45,20 @@ fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
     assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
     assert_eq!(clusters.values("configless -c new"), "0 1 2");
     clusters.says("copy unreadable --from old-mover --to new-mover", 5, &["Read on the topic"]);
+}
+
+#[test]
+fn user_who_may_not_read_the_target_continues_after_a_lost_acknowledgement() {
+    let clusters = Clusters::with_orders("--secure plain");
+    clusters.done("dev add-user mover --name new");
+    clusters.done("acl add -c new --allow mover --op write,create,describe-configs -t orders --yes");
+    clusters.import_mover("new");
+    let copy = "copy orders --from old --to new-mover --no-groups";
+    clusters.done("dev fault add --name new --from kr --api Produce --close after --once");
+    clusters
+        .done("dev fault add --name new --from kr --api Produce --error TOPIC_AUTHORIZATION_FAILED --once");
+    clusters.says(copy, 1, &["stopped at offset 2"]);
+    clusters.produce("orders -c old -p 0", 10..11);
+    assert_eq!(clusters.item(copy)["records"], 1);
+    assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9 10");
 }

@@ -4,12 +4,6 @@ use super::Clusters;
 
 const ORDER: &str = r#"{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}"#;
 
-impl Clusters {
-    fn write(&self, name: &str, text: impl AsRef<[u8]>) {
-        std::fs::write(self.0.home.path().join(name), text).unwrap();
-    }
-}
-
 #[test]
 fn ids_are_rewritten_also_through_an_archive_and_plain_numbers_are_not() {
     let clusters = Clusters::up("--schema-registry");
@@ -66,4 +60,109 @@ fn record_of_a_deleted_schema_can_be_decoded_in_the_target() {
     clusters.done("schema delete orders-value -c old --yes");
     clusters.says("copy orders --from old --to new --verify", 0, &["registered kr-copy-1-"]);
     assert_eq!(clusters.values("orders -c new --decode"), r#"{"id":1}"#);
+}
+
+#[test]
+fn ids_and_a_history_with_a_breaking_change_are_restored() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.done("topic create users -c old -p 3");
+    clusters.register("other -c old", "other:int");
+    clusters.register("users-key -c old", "id:int");
+    clusters.register("users-value -c old", "age:int");
+    clusters.send("users -c old -K | --encode", r#"{"id":1}|{"age":1}"#);
+    clusters.done("schema compatibility set users-value NONE -c old --yes");
+    clusters.register("users-value -c old", "age:string");
+    clusters.done("schema compatibility unset users-value -c old --yes");
+    clusters.done("copy users -c old --to-archive a.kra --verify");
+    clusters.says(
+        "copy --from-archive a.kra -c new --verify",
+        0,
+        &["users-key@1 with id 2", "users-value@2 with id 4"],
+    );
+
+    // The subject accepts schemas again, and a later one is a difference.
+    clusters.register("users-key -c new", "id:long");
+    clusters.says(
+        "copy --from-archive a.kra -c new --verify",
+        3,
+        &["\"users-key\" has another latest version"],
+    );
+
+    // This registry has all the ids, so the history needs the level NONE for a moment.
+    clusters.done("dev up -d -n 1 --port 0 --name third --schema-registry");
+    (0..4).for_each(|index| clusters.register(&format!("s{index} -c third"), &format!("f{index}:int")));
+    clusters.done("copy --from-archive a.kra -c third --rewrite-keys --verify");
+    assert_eq!(clusters.values("users -c third --decode"), r#"{"age":1}"#);
+}
+
+#[test]
+fn keys_that_would_change_are_refused_unless_their_id_is_in_a_header() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.register("other -c new", "other:int");
+    for (topic, options) in [("users", ""), ("harmless", "--schema-id-in header")] {
+        clusters.done(&format!("topic create {topic} -c old -p 3"));
+        clusters.register(&format!("{topic}-key -c old"), "id:int");
+        clusters.send(&format!("{topic} -c old -K | --key-schema {topic}-key {options}"), r#"{"id":1}|v"#);
+    }
+    clusters.says("copy users --from old --to new", 6, &["other partitions", "--rewrite-keys"]);
+    assert!(!clusters.done("topic list -c new -o name").contains("users"));
+    clusters.done("copy harmless --from old --to new --verify");
+}
+
+#[test]
+fn value_of_eight_bytes_and_a_subject_that_was_registered_again_keep_their_meaning() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.register("stock -c new", "pieces:int");
+    clusters.done("topic create pay -c old -p 1");
+    for (subject, field) in [("Login", "user"), ("pay-value", "euros"), ("pay-value", "cents")] {
+        if field == "cents" {
+            clusters.done("schema delete pay-value -c old --yes");
+            clusters.done("schema delete pay-value -c old --permanent --yes");
+        }
+        clusters.register(&format!("{subject} -c old"), &format!("{field}:int"));
+        clusters.send(&format!("pay -c old --value-schema {subject}"), format!(r#"{{"{field}":50000}}"#));
+        clusters.done("copy pay -c old --to-archive a.kra");
+    }
+    clusters.done("copy --from-archive a.kra -c new --verify");
+    assert_eq!(clusters.values("pay -c new --decode"), r#"{"user":50000} {"euros":50000} {"cents":50000}"#);
+}
+
+#[test]
+fn backup_without_the_schemas_of_its_records_is_not_verified() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.done("topic create pay times -c old -p 1");
+    clusters.register("pay-value -c old", "cents:int");
+    clusters.send("pay -c old --encode", r#"{"cents":500}"#);
+    clusters.send("times -c old --binary", 1_790_000_000_000_i64.to_be_bytes());
+    let from = format!("--from {}", clusters.address("old"));
+    clusters.done(&format!("copy times {from} --to-archive b.kra --verify"));
+    for line in [&format!("copy pay {from} --to-archive a.kra"), "copy --from-archive a.kra -c new"] {
+        clusters.says(line, 0, &["warning: the records of pay are copied without their schemas"]);
+        clusters.says(&format!("{line} --verify"), 3, &["without their schemas"]);
+        clusters.done(&format!("{line} --verify --no-schemas"));
+    }
+}
+
+#[test]
+fn import_mode_is_ended_by_the_next_run_and_keys_are_refused_without_it() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.register("other -c old", "other:int");
+    for topic in ["b", "a"] {
+        clusters.done(&format!("topic create {topic} -c old -p 3"));
+        clusters.register(&format!("{topic}-key -c old"), &format!("{topic}:int"));
+        clusters
+            .send(&format!("{topic} -c old -K | --key-schema {topic}-key"), format!(r#"{{"{topic}":1}}|v"#));
+    }
+    let deny = |request: &str, skipped: &str| {
+        let rule = format!("dev fault add --name new --from kr --error 403 --skip {skipped}");
+        clusters.0.done(&[&super::words(&rule)[..], &[&format!("--schema-registry={request}")]].concat());
+    };
+    deny("DELETE /mode/*", "0");
+    deny("PUT /mode/*", "1");
+    clusters.says("copy a --from old --to new", 5, &["change the mode"]);
+    clusters.says("copy b --from old --to new", 1, &["--rewrite-keys"]);
+    assert_eq!(clusters.values("b -c new"), "");
+    clusters.done("dev heal --name new");
+    clusters.done("copy a --from old --to new --verify");
+    clusters.register("a-key -c new", "a:long");
 }

@@ -7,7 +7,6 @@
 //! whether the partition has no leader, the topic no metadata, or the producer no id.
 
 mod batch;
-mod batch_writer;
 mod partition;
 pub mod partitioner;
 mod request;
@@ -38,7 +37,6 @@ use partitioner::Partitioner;
 use transaction::TransactionState;
 
 pub use batch::{BatchResult, EncodedBatch, Sequence};
-pub use batch_writer::{BatchWriter, WriteResult};
 pub use transaction::Transaction;
 
 /// Maximum number of records that wait for the task.

@@ -1,7 +1,8 @@
 //! Frames of an archive, and their encoding. The checksum of a header also covers its position, so that missing, repeated
 //! and moved frames are detected.
 
-use std::io::{self, Read, Write};
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
 
 use bytes::{Buf, BufMut, Bytes};
 use kr_wire::batch::Batch;
@@ -22,6 +23,9 @@ pub(super) const START_BYTES: usize = MAGIC.len() + 1;
 
 const HEADER_BYTES: usize = 13;
 
+/// Maximum size of a payload. It is above that of the largest batch that the client reads.
+const PAYLOAD_MAX_BYTES: usize = 300 * 1024 * 1024;
+
 /// Content of a frame.
 #[derive(Debug)]
 pub(super) enum Frame {
@@ -32,10 +36,13 @@ pub(super) enum Frame {
 }
 
 /// End of a run.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct EndMark {
     /// Descriptions of what the run could not copy.
     pub failures: Vec<String>,
+    /// Differences that `--verify` has found in the records, by partition. They replace the earlier ones.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub differences: BTreeMap<String, Vec<String>>,
 }
 
 /// Reason why a frame cannot be read.
@@ -50,7 +57,7 @@ pub(super) enum FrameError {
 }
 
 /// Returns true if a file with these first bytes is an archive.
-pub(super) fn starts_like_archive(bytes: &[u8]) -> bool {
+pub fn starts_like_archive(bytes: &[u8]) -> bool {
     bytes.starts_with(&MAGIC[..4])
 }
 
@@ -78,6 +85,9 @@ impl<W: Write> FrameWriter<W> {
             Frame::Records(piece) => (b'R', encode_records(piece)),
             Frame::End(end) => (b'E', serde_json::to_vec(end)?),
         };
+        if payload.len() > PAYLOAD_MAX_BYTES {
+            return Err(io::Error::other("a frame is too large"));
+        }
         let mut header = vec![kind];
         header.put_u32(u32::try_from(payload.len()).map_err(io::Error::other)?);
         header.put_u32(crc32c::crc32c(&payload));
@@ -135,7 +145,7 @@ pub(super) struct FrameReader<R> {
     pub position: u64,
 }
 
-impl<R: Read> FrameReader<R> {
+impl<R: BufRead + Seek> FrameReader<R> {
     pub fn new(input: R) -> Self {
         Self { input, position: 0 }
     }
@@ -163,6 +173,35 @@ impl<R: Read> FrameReader<R> {
         Ok(())
     }
 
+    /// Continues at a position.
+    pub fn seek(&mut self, position: u64) -> io::Result<()> {
+        self.position = self.input.seek(SeekFrom::Start(position))?;
+        Ok(())
+    }
+
+    /// Continues at the first valid header after a position, or else at the end of the file.
+    pub fn skip_damage(&mut self, mut position: u64) -> io::Result<()> {
+        position += 1;
+        self.seek(position)?;
+        let mut header = [0; HEADER_BYTES];
+        for byte in (&mut self.input).bytes() {
+            header.copy_within(1.., 0);
+            (header[HEADER_BYTES - 1], position) = (byte?, position + 1);
+            let (start, (fields, checksum)) =
+                (position.saturating_sub(HEADER_BYTES as u64), header.split_at(HEADER_BYTES - 4));
+            if b"CSRE".contains(&fields[0]) && header_checksum(start, fields).to_be_bytes() == checksum {
+                position = start;
+                break;
+            }
+        }
+        self.seek(position)
+    }
+
+    /// Returns true if only zeros follow a position, as a file system may leave them after a crash.
+    pub fn has_only_zeros_from(&mut self, position: u64) -> bool {
+        self.seek(position).is_ok() && (&mut self.input).bytes().all(|byte| matches!(byte, Ok(0)))
+    }
+
     /// Returns the next frame, or `None` at the end of the file.
     pub fn next(&mut self) -> Result<Option<Frame>, FrameError> {
         if self.position == 0 {
@@ -178,6 +217,9 @@ impl<R: Read> FrameReader<R> {
         let damaged = |reason: &str| FrameError::Damaged(reason.to_owned());
         if fields.get_u32() != header_checksum(self.position, &header[..HEADER_BYTES - 4]) {
             return Err(damaged("the checksum of a header does not match"));
+        }
+        if length > PAYLOAD_MAX_BYTES {
+            return Err(damaged("a frame is too large"));
         }
         let payload = self.take(length)?;
         if payload.len() < length {

@@ -11,7 +11,8 @@ use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, StepProgress};
 use kr_wire::batch::Batch;
 
-use super::frame::{Frame, FrameError, FrameReader, starts_like_archive};
+use super::frame::{Frame, FrameError, FrameReader, START_BYTES, starts_like_archive};
+use super::runs::History;
 use crate::batch::Piece;
 use crate::contents::Contents;
 use crate::schemas::StoredSchema;
@@ -22,25 +23,33 @@ pub struct Archive {
     /// Contents of all runs together, with the offsets that the archive covers.
     pub contents: Contents,
     pub(crate) schemas: Vec<StoredSchema>,
-    /// Failures of the last run.
-    pub(crate) failures: Vec<String>,
     /// Partitions whose records end before the offset that their last run has planned.
     pub(crate) incomplete: BTreeSet<TopicPartition>,
-    /// Position after the last complete frame.
+    /// True if all intact frames count, although others are damaged or their run has no end.
+    pub(crate) is_salvaged: bool,
+    pub(super) history: History,
+    /// Position after the last frame that counts.
     pub(super) length: u64,
+    /// Size of the file.
+    pub(super) size: u64,
+    /// Start and end of each damaged part.
+    pub(super) holes: BTreeMap<u64, u64>,
     pub(super) file: File,
     /// Name of the file in messages.
     pub(super) name: String,
-    /// Position after the last end mark.
-    complete_length: u64,
-    is_cut: bool,
 }
 
 /// Reader of the records of an archive.
 pub(crate) struct RecordFrames {
     frames: FrameReader<BufReader<File>>,
+    length: u64,
+    holes: BTreeMap<u64, u64>,
     name: String,
 }
+
+/// Advice for an archive that is damaged or cut off.
+pub(super) const SALVAGE_HINT: &str =
+    "with --from-archive, --list shows the intact part, and --salvage restores it";
 
 /// Returns true if a regular file starts like an archive.
 pub fn is_archive(path: &Path) -> bool {
@@ -51,127 +60,99 @@ pub fn is_archive(path: &Path) -> bool {
 }
 
 impl Archive {
-    /// Reads a regular file to its end. Fails if it is not an archive, is damaged, or lacks its end.
+    /// Reads the complete runs of a regular file. Fails if it is not an archive, is damaged, or has no such run.
     pub async fn open(file: File, name: &str, observer: &mut dyn Observer) -> Result<Self, OpsError> {
-        let archive = Self::scan(file, name, observer).await?;
-        if !archive.is_cut {
-            return Ok(archive);
+        let archive = Self::new(file, name).scan(u64::MAX, observer).await?;
+        match archive.history.complete_length {
+            0 => Err(OpsError::failed(format!("{name} is incomplete: the end of the archive is missing"))
+                .hint("if the command that wrote it was interrupted, run it again; otherwise transfer the file again")
+                .hint(SALVAGE_HINT)),
+            length if length == archive.length => Ok(archive),
+            length => Self::new(archive.file, name).scan(length, observer).await,
         }
-        let error = OpsError::failed(format!("{name} is incomplete: the end of the archive is missing"))
-            .hint("if the command that wrote it was interrupted, run it again; otherwise transfer the file again");
-        Err(match archive.complete_length {
-            0 => error,
-            length => {
-                error.hint(format!("its first {length} bytes are the complete archive of an earlier run"))
-            }
-        })
     }
 
-    /// Like [`Archive::open`], but accepts an archive that is cut off.
-    pub(super) async fn scan(file: File, name: &str, observer: &mut dyn Observer) -> Result<Self, OpsError> {
-        let total = file.metadata().map_or(0, |metadata| metadata.len());
-        let mut archive = Self {
-            contents: Contents::default(),
-            schemas: Vec::new(),
-            failures: Vec::new(),
-            incomplete: BTreeSet::new(),
+    /// Reads all intact frames of a regular file. Fails if it is not an archive, or describes no topic.
+    pub async fn salvage(file: File, name: &str, observer: &mut dyn Observer) -> Result<Self, OpsError> {
+        let mut archive =
+            Self { is_salvaged: true, ..Self::new(file, name) }.scan(u64::MAX, observer).await?;
+        if archive.contents.topics.is_empty() {
+            return Err(OpsError::failed(format!(
+                "{name} is damaged: no description of its topics is intact"
+            )));
+        }
+        // A copy from the intact archive must not continue after records that this one lacks.
+        if !archive.holes.is_empty() {
+            archive.contents.selection += " --salvage";
+        }
+        Ok(archive)
+    }
+
+    pub(super) fn new(file: File, name: &str) -> Self {
+        let (contents, schemas, incomplete, history, holes) = Default::default();
+        let (size, name) = (file.metadata().map_or(0, |metadata| metadata.len()), name.to_owned());
+        Self {
+            contents,
+            schemas,
+            incomplete,
+            is_salvaged: false,
+            history,
             length: 0,
+            size,
+            holes,
             file,
-            name: name.to_owned(),
-            complete_length: 0,
-            is_cut: false,
-        };
-        let (mut frames, mut planned_ends) = (archive.records()?.frames, BTreeMap::new());
-        loop {
-            let frame = match frames.next() {
-                Ok(Some(frame)) => frame,
+            name,
+        }
+    }
+
+    /// Reads the frames before a position, or up to a cut.
+    pub(super) async fn scan(mut self, until: u64, observer: &mut dyn Observer) -> Result<Self, OpsError> {
+        let mut frames = self.records()?.frames;
+        while self.length < until {
+            let start = self.length.max(START_BYTES as u64);
+            let added = match frames.next() {
+                Ok(Some(frame)) => {
+                    self.add(frame, frames.position).map_err(|reason| FrameError::Damaged(reason.to_owned()))
+                }
                 Ok(None) | Err(FrameError::Cut) => break,
-                Err(error) => return Err(unreadable(name, frames.position, error)),
+                Err(error) => Err(error),
             };
-            let added = archive.add(frame, frames.position, &mut planned_ends);
-            added
-                .map_err(|reason| unreadable(name, archive.length, FrameError::Damaged(reason.to_owned())))?;
-            archive.length = frames.position;
-            let (label, done) = ("checking the archive", frames.position);
+            match added {
+                Ok(()) => {}
+                Err(FrameError::Damaged(_)) if frames.has_only_zeros_from(start) => break,
+                Err(FrameError::Damaged(_)) if self.is_salvaged => {
+                    frames
+                        .skip_damage(self.length)
+                        .map_err(|error| unreadable(&self.name, start, FrameError::Io(error)))?;
+                    let last = self.holes.last_key_value().filter(|(_, end)| **end == self.length);
+                    self.holes.insert(last.map_or(self.length, |(start, _)| *start), frames.position);
+                }
+                Err(error) => return Err(unreadable(&self.name, start, error)),
+            }
+            self.length = frames.position;
+            let (label, done, total) = ("checking the archive", frames.position, self.size);
             observer.notify(Event::Progress(StepProgress { label, done, total, state: String::new() }));
             tokio::task::yield_now().await;
         }
         observer.notify(Event::ProgressEnded);
-        archive.is_cut = archive.complete_length != total || total == 0;
-        let ranges = archive.contents.ranges();
-        planned_ends.retain(|partition, end| ranges.get(partition).is_some_and(|range| range.end < *end));
-        archive.incomplete = planned_ends.into_keys().collect();
-        Ok(archive)
-    }
-
-    fn add(
-        &mut self,
-        frame: Frame,
-        end: u64,
-        planned_ends: &mut BTreeMap<TopicPartition, i64>,
-    ) -> Result<(), &'static str> {
-        match frame {
-            Frame::Contents(contents) => {
-                planned_ends
-                    .extend(contents.ranges().into_iter().map(|(partition, range)| (partition, range.end)));
-                self.add_run(contents);
-            }
-            Frame::Schema(schema) => {
-                if self
-                    .schemas
-                    .iter()
-                    .all(|known| (&known.subject, known.version) != (&schema.subject, schema.version))
-                {
-                    self.schemas.push(schema);
-                }
-            }
-            Frame::Records(piece) => {
-                let range =
-                    self.contents.range_mut(&piece.partition).ok_or("records of an unknown partition")?;
-                if piece.batches.first().map_or(piece.next, |batch| batch.runs[0].0) < range.end {
-                    return Err("records are repeated");
-                }
-                range.end = piece.next;
-            }
-            Frame::End(mark) => (self.failures, self.complete_length) = (mark.failures, end),
-        }
-        Ok(())
-    }
-
-    /// Adds the description of a later run. Its offsets count only once their records follow.
-    fn add_run(&mut self, Contents { cluster_id, selection, topics, groups }: Contents) {
-        (self.contents.cluster_id, self.contents.selection) = (cluster_id, selection);
-        for group in self.contents.groups.values_mut() {
-            let is_renewed = |name: &String, index: &i32| {
-                topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
-            };
-            group.offsets.retain(|committed| !is_renewed(&committed.topic, &committed.partition));
-        }
-        for (id, group) in groups {
-            let known = self.contents.groups.entry(id).or_default();
-            known.is_share_group = group.is_share_group;
-            known.offsets.extend(group.offsets);
-        }
-        for (name, mut topic) in topics {
-            topic.offsets.values_mut().for_each(|range| range.end = range.start);
-            if let Some(earlier) = self.contents.topics.remove(&name) {
-                topic.offsets.extend(earlier.offsets);
-                for (index, epoch) in earlier.leader_epochs {
-                    topic.leader_epochs.entry(index).or_insert(epoch);
-                }
-                topic.oldest_timestamp =
-                    topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
-            }
-            self.contents.topics.insert(name, topic);
-        }
-        self.contents.drop_other_offsets();
+        let mut ranges = self.contents.ranges();
+        ranges.retain(|partition, range| {
+            self.history.planned_ends.get(partition).is_some_and(|end| range.end < *end)
+        });
+        self.incomplete = ranges.into_keys().collect();
+        Ok(self)
     }
 
     /// Starts to read the records. Only one such reader can be used at a time.
     pub(crate) fn records(&self) -> Result<RecordFrames, OpsError> {
         let file = self.file.try_clone().and_then(|mut file| file.rewind().map(|()| file));
         let file = file.map_err(|error| unreadable(&self.name, 0, FrameError::Io(error)))?;
-        Ok(RecordFrames { frames: FrameReader::new(BufReader::new(file)), name: self.name.clone() })
+        Ok(RecordFrames {
+            frames: FrameReader::new(BufReader::new(file)),
+            length: self.length,
+            holes: self.holes.clone(),
+            name: self.name.clone(),
+        })
     }
 
     /// Limits the offsets of the contents to those between two positions.
@@ -233,6 +214,12 @@ impl RecordFrames {
         // Reading a file does not wait, so signals and responses would not be noticed.
         tokio::task::yield_now().await;
         loop {
+            if let Some(&end) = self.holes.get(&self.frames.position) {
+                self.frames.seek(end).map_err(|error| unreadable(&self.name, end, FrameError::Io(error)))?;
+            }
+            if self.frames.position >= self.length {
+                return Ok(None);
+            }
             match self.frames.next().map_err(|error| unreadable(&self.name, self.frames.position, error))? {
                 Some(Frame::Records(piece)) => return Ok(Some(piece)),
                 Some(_) => {}
@@ -253,6 +240,7 @@ fn unreadable(name: &str, position: u64, error: FrameError) -> OpsError {
         FrameError::Damaged(reason) => {
             OpsError::failed(format!("{name} is damaged after byte {position}: {reason}"))
                 .hint("transfer the file again, or write a new archive")
+                .hint(SALVAGE_HINT)
         }
         FrameError::Io(error) => OpsError::failed(format!("cannot read {name}")).caused_by(error),
     }

@@ -1,4 +1,4 @@
-//! Tests that an archive is accepted only if it is complete and unchanged.
+//! Tests that an archive is accepted only as far as it is complete and unchanged.
 
 use std::io::Write;
 
@@ -16,11 +16,7 @@ fn run(offsets: std::ops::Range<i64>, pieces: &[(&[Run], i64)]) -> Vec<Frame> {
     let records = pieces.iter().map(|(runs, next)| {
         Frame::Records(Piece { partition: partition_of("t", 0), batches: vec![batch_of(runs)], next: *next })
     });
-    [Frame::Contents(contents)]
-        .into_iter()
-        .chain(records)
-        .chain([Frame::End(EndMark { failures: vec![] })])
-        .collect()
+    [Frame::Contents(contents)].into_iter().chain(records).chain([Frame::End(EndMark::default())]).collect()
 }
 
 fn encoded(frames: impl IntoIterator<Item = Frame>) -> Vec<u8> {
@@ -59,13 +55,15 @@ async fn missing_frame_is_detected() {
 }
 
 #[tokio::test]
-async fn later_run_extends_the_offsets_and_its_cut_names_the_earlier_one() {
+async fn later_run_extends_the_offsets_and_its_cut_leaves_the_earlier_one() {
     let first = || run(3..6, &[(&[Run(3, 3)], 6)]);
     let bytes = encoded(first().into_iter().chain(run(5..10, &[(&[Run(6, 2)], 8)])));
     let archive = open(&bytes).await.unwrap();
     assert_eq!(archive.contents.topics["t"].offsets[&0], 3..8);
     assert_eq!(archive.incomplete, [partition_of("t", 0)].into());
-    let error = open(&bytes[..bytes.len() - 1]).await.unwrap_err();
+    let earlier = open(&bytes[..bytes.len() - 1]).await.unwrap();
+    assert_eq!(earlier.contents.topics["t"].offsets[&0], 3..6);
+    let error = &earlier.damage()[0].message;
     assert!(error.contains(&format!("its first {} bytes", encoded(first()).len())), "{error}");
 }
 
@@ -78,4 +76,38 @@ async fn times_select_the_first_records_that_reach_them() {
         .await
         .unwrap();
     assert_eq!(contents.topics["t"].offsets[&0], 9..11);
+}
+
+#[tokio::test]
+async fn changed_byte_costs_a_salvaged_archive_only_its_frame() {
+    let frames = || run(0..6, &[(&[Run(0, 2)], 2), (&[Run(2, 2)], 4), (&[Run(4, 2)], 6)]);
+    let [start, end] = [2, 3].map(|count| encoded(frames().into_iter().take(count)).len());
+    for at in start..end {
+        let (mut file, mut bytes) = (tempfile::tempfile().unwrap(), encoded(frames()));
+        bytes[at] ^= 1;
+        file.write_all(&bytes).unwrap();
+        let archive = Archive::salvage(file, "a.kra", &mut Vec::new()).await.unwrap();
+        let (mut records, mut ends) = (archive.records().unwrap(), Vec::new());
+        while let Some(piece) = records.next().await.unwrap() {
+            ends.push(piece.next);
+        }
+        assert_eq!((ends, archive.damage().len()), (vec![2, 6], 1), "{at}");
+    }
+}
+
+#[tokio::test]
+async fn gap_in_the_words_of_release_0_4_outlasts_later_runs() {
+    let failures = vec!["offsets 2 to 3 of t-0 were deleted before they were copied".to_owned()];
+    let mut frames = run(0..6, &[(&[Run(0, 2), Run(4, 2)], 6)]);
+    frames.push(Frame::End(EndMark { failures: failures.clone(), ..EndMark::default() }));
+    let archive = open(&encoded(frames.into_iter().chain(run(4..6, &[])))).await.unwrap();
+    assert_eq!(archive.shortcomings(&archive.contents)[0].message, failures[0]);
+    assert!(archive.gaps(&[(partition_of("t", 0), 4..6)].into()).is_empty());
+}
+
+#[tokio::test]
+async fn two_billion_partitions_are_refused() {
+    let topics = [("t".to_owned(), SourceTopic { partitions: i32::MAX, ..SourceTopic::default() })].into();
+    let bytes = encoded([Frame::Contents(Contents { topics, ..Contents::default() })]);
+    assert!(open(&bytes).await.unwrap_err().contains("too many partitions"));
 }

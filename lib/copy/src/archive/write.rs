@@ -1,6 +1,5 @@
 //! Copies a cluster's topics into an archive. An existing file is continued after its last complete frame.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -12,24 +11,24 @@ use kr_ops::report::{Failure, Report};
 
 use super::frame::{EndMark, Frame, FrameWriter};
 use super::read::Archive;
-use crate::batch::Run;
-use crate::contents::{Ranges, is_compacted};
-use crate::convert::Converter;
-use crate::reader::{Input, Reader};
+use crate::contents::{Contents, Ranges};
+use crate::convert::Purpose;
+use crate::reader::ReadStep;
 use crate::schemas::SchemaCopy;
 use crate::source::Source;
 use crate::tally::{Tally, TopicCopy};
-use crate::verify::{Counterpart, compare};
 
 /// Planned copy into an archive.
 pub struct ArchiveCopy {
-    source: Source,
+    pub(super) source: Source,
     /// Path of the archive; `None` for a stream.
-    path: Option<PathBuf>,
+    pub(super) path: Option<PathBuf>,
     /// Archive of earlier runs, whose file is locked.
-    earlier: Option<Archive>,
+    pub(super) earlier: Option<Archive>,
     ranges: Ranges,
-    tally: Tally,
+    pub(super) tally: Tally,
+    /// File that this run has written. A new one stays locked through it.
+    pub(super) written: Option<File>,
 }
 
 impl ArchiveCopy {
@@ -44,7 +43,7 @@ impl ArchiveCopy {
                 Some(path) => Some(open_earlier(path, &source, observer).await?),
                 None => None,
             };
-        let mut tally = Tally::new(std::mem::take(&mut source.failures));
+        let mut tally = source.start_tally(observer);
         let stored = earlier.as_ref().map(|archive| &archive.contents);
         source.contents.topics.retain(|name, topic| {
             let is_same =
@@ -60,7 +59,7 @@ impl ArchiveCopy {
         let mut ranges = source.contents.ranges();
         for (partition, copied) in stored.map(|stored| stored.ranges()).unwrap_or_default() {
             let Some(range) = ranges.get_mut(&partition) else { continue };
-            range.start = copied.end;
+            range.start = source.continue_at(range, copied.end);
             let epoch = stored.and_then(|stored| stored.leader_epoch(&partition));
             if let Err(failure) = source.check_kept(&partition, copied.end, epoch).await {
                 // The archive keeps the earlier epoch, so that the next run finds the loss too.
@@ -70,7 +69,6 @@ impl ArchiveCopy {
                 range.end = range.start;
                 tally.fail(partition, failure);
             }
-            source.converter.only.clear();
         }
         if let Some(mut schemas) = source.schemas.take() {
             for name in source.contents.topics.keys() {
@@ -88,7 +86,7 @@ impl ArchiveCopy {
             tally.failures.extend(topic.missing_configs(name));
         }
         tally.estimate(&ranges);
-        Ok(Self { source, path: path.map(Path::to_owned), earlier, ranges, tally })
+        Ok(Self { source, path: path.map(Path::to_owned), earlier, ranges, tally, written: None })
     }
 
     /// Returns the planned or copied topics, with all failures so far.
@@ -116,19 +114,23 @@ impl ArchiveCopy {
                 None => {}
             }
             self.write(&mut file, observer).await?;
-            if is_regular { file.sync_all() } else { Ok(()) }
+            if is_regular { self.written.insert(file).sync_all() } else { Ok(()) }
         };
         let written = written.await;
-        written.map_err(|error| OpsError::failed(format!("cannot write {}", path.display())).caused_by(error))
+        written
+            .map_err(|error| OpsError::failed(format!("cannot write {}", path.display())).caused_by(error))?;
+        self.find_lost_tombstones(observer).await
     }
 
     async fn write(&mut self, output: &mut dyn Write, observer: &mut dyn Observer) -> io::Result<()> {
         let position = self.earlier.as_ref().map_or(0, |earlier| earlier.length);
         let mut frames = FrameWriter { output: BufWriter::new(output), position };
         frames.write(&Frame::Contents(self.source.contents.clone()))?;
+        let Contents { cluster_id, selection, .. } = self.source.contents.clone();
+        let origin = Contents { cluster_id, selection, ..Contents::default() };
         self.tally.begin_copy();
         self.tally.begin_progress("copying", &self.ranges);
-        let mut reader = self.source.read(self.ranges.clone()).map_err(io::Error::other)?;
+        let mut reader = self.source.read(self.ranges.clone(), Purpose::Store).map_err(io::Error::other)?;
         let mut written_schemas = 0;
         loop {
             let step = reader.next().await;
@@ -138,57 +140,29 @@ impl ArchiveCopy {
                 written_schemas += 1;
             }
             let Some(step) = step else { break };
+            // The gap precedes the records after it, so that a killed run cannot hide it.
+            if let ReadStep::Gap(partition, offsets) = &step {
+                let gaps = vec![(partition.topic.to_string(), partition.partition.0, offsets.clone())];
+                frames.write(&Frame::Contents(Contents { gaps, ..origin.clone() }))?;
+            }
             if let Some(piece) = self.tally.note(step, observer) {
-                piece.batches.iter().for_each(|batch| self.tally.count(&piece.partition, batch));
+                piece
+                    .batches
+                    .iter()
+                    .for_each(|batch| self.tally.count(&piece.partition, (batch.count(), batch.bytes.len())));
                 frames.write(&Frame::Records(piece))?;
                 frames.output.flush()?;
             }
         }
         observer.notify(Event::ProgressEnded);
         warn_each(observer, reader.converter.schemas.iter().flat_map(SchemaCopy::warnings));
-        let failures = self.tally.failures.iter().map(|failure| failure.message.clone()).collect();
-        frames.write(&Frame::End(EndMark { failures }))?;
-        frames.output.flush()
-    }
-
-    /// Reads the archive again, and compares its records with those of the source.
-    pub async fn verify(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let (Some(path), Some(client)) = (&self.path, self.source.client()) else { return Ok(()) };
-        let name = path.display().to_string();
-        let file = File::open(path)
-            .map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
-        let archive = Archive::open(file, &name, observer).await?;
-        let (mut ranges, mut counterparts) = (archive.contents.ranges(), BTreeMap::new());
-        let wanted = self.source.contents.ranges();
-        ranges
-            .retain(|partition, _| wanted.contains_key(partition) && !self.tally.failed.contains(partition));
-        for (partition, range) in
-            wanted.into_iter().filter(|(partition, _)| !self.tally.failed.contains(partition))
-        {
-            let stored = ranges.get(&partition).cloned().unwrap_or(range.start..range.start);
-            if stored.end < range.end {
-                let message = format!("{partition}: offsets {} to {} not copied", stored.end, range.end - 1);
-                let failure = Failure::new("NOT_VERIFIED", partition.to_string(), message);
-                self.tally.failures.push(Failure { kind: Kind::Condition, ..failure });
-            }
-            let is_compacted =
-                is_compacted(&self.source.contents.topics[&*partition.topic].effective_configs);
-            let whole = |first| (Run(first, u32::MAX), first);
-            let counterpart = Counterpart {
-                partition: partition.clone(),
-                mapping: stored.clone().step_by(u32::MAX as usize).map(whole).collect(),
-                selected_before: 0,
-                may_lack_records: true,
-                complete_from: (!self.source.is_filtered && !is_compacted).then_some(stored.start),
-            };
-            counterparts.insert(partition, counterpart);
+        if !self.tally.verifies {
+            self.source.report_stray_ids(false, &mut self.tally, observer).await;
         }
-        self.tally.begin_progress("verifying", &ranges);
-        let mut converter = Converter::default();
-        let reader =
-            Reader::new(Input::Archive(archive.records()?), ranges, &mut converter, self.source.rate);
-        compare(reader, client, counterparts, &mut self.tally, observer).await;
-        Ok(())
+        let failures = self.tally.failures.iter().filter(|failure| failure.kind != Kind::Condition);
+        let failures = failures.map(|failure| failure.message.clone()).collect();
+        frames.write(&Frame::End(EndMark { failures, ..EndMark::default() }))?;
+        frames.output.flush()
     }
 }
 
@@ -203,10 +177,11 @@ async fn open_earlier(
         File::open(path).map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
     let refused = |why: &str| OpsError::new(Kind::Refused, format!("did not add to {name}: {why}"));
     file.try_lock().map_err(|_| refused("another process is writing it"))?;
-    let archive = Archive::scan(file, &name, observer).await.map_err(|error| match error.kind {
-        Kind::Usage => refused(&error.message).hint("use a new file"),
-        _ => error,
-    })?;
+    let archive =
+        Archive::new(file, &name).scan(u64::MAX, observer).await.map_err(|error| match error.kind {
+            Kind::Usage => refused(&error.message).hint("use a new file"),
+            _ => error,
+        })?;
     let (stored, wanted) = (&archive.contents, &source.contents);
     let difference = match stored.topics.is_empty() {
         false if stored.cluster_id != wanted.cluster_id => "it has the topics of another cluster".to_owned(),

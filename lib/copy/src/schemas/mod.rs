@@ -4,18 +4,24 @@
 //! start like a schema id by chance, so such an id counts only if the data also matches its schema.
 
 mod source;
+mod stray;
 mod target;
+mod version;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::RecordRef;
-use kr_ops::error::OpsError;
+use kr_client::admin::TopicPartition;
+use kr_client::consume::OpenBatch;
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::report::Failure;
 use kr_records::schemas::{Fields, RecordField};
-use kr_schema::{JsonStyle, Message, Schema, SchemaId};
+use kr_schema::{Frame, JsonStyle, Message, Schema, SchemaId};
 use kr_text::count::counted;
 
 pub(crate) use source::{SourceSchemas, StoredSchema};
+pub(crate) use stray::StrayIds;
 pub(crate) use target::TargetSchemas;
 
 /// Number of unknown ids in a field of a topic after which the registry is not asked about further ones.
@@ -36,6 +42,10 @@ struct FieldIds {
     unknown_ids: usize,
     /// Number of records that keep what looks like an id.
     unchanged: u64,
+    /// True if the field has had 8 bytes that match no schema. It then holds 64-bit numbers, of which many start like an id.
+    has_numbers: bool,
+    /// True if 8 bytes got another id, although they could be a number.
+    has_changed_numbers: bool,
 }
 
 /// Schemas of a source, with the registry that gets them. An archive has none, and keeps the ids.
@@ -52,8 +62,36 @@ impl SchemaCopy {
         Self { source, target, topics: BTreeMap::new(), decoded: Vec::new() }
     }
 
-    /// Makes sure that the target has the schemas of a record, and returns the ids that differ there.
-    pub async fn new_ids(&mut self, record: &RecordRef<'_>) -> Result<Fields<Option<SchemaId>>, OpsError> {
+    /// Looks for 64-bit numbers in a batch, before one of them can be mistaken for data with a schema.
+    pub async fn find_numbers(
+        &mut self,
+        partition: &TopicPartition,
+        batch: &OpenBatch<'_>,
+    ) -> Result<(), OpsError> {
+        let fields = self.topics.entry(Arc::clone(&partition.topic)).or_default();
+        for record in batch.records().flatten() {
+            for field in RecordField::BOTH {
+                let seen = &mut fields[field];
+                if seen.has_numbers || !may_be_number(&record, field) {
+                    continue;
+                }
+                let Some(frame) = field.frame(&record) else {
+                    seen.has_numbers = true;
+                    continue;
+                };
+                seen.resolve(&mut self.source, (record.topic, field), frame.id).await?;
+                seen.has_numbers = seen.index_of(&frame, &mut self.decoded).is_none();
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the ids of a record that differ in the target. Missing schemas are registered if `registers` is true.
+    pub async fn new_ids(
+        &mut self,
+        record: &RecordRef<'_>,
+        registers: bool,
+    ) -> Result<Fields<Option<SchemaId>>, OpsError> {
         let mut new = Fields::<Option<SchemaId>>::default();
         for field in RecordField::BOTH {
             let Some(frame) = field.frame(record) else { continue };
@@ -61,54 +99,126 @@ impl SchemaCopy {
                 Some(seen) => &mut seen[field],
                 None => &mut self.topics.entry(Arc::clone(record.topic)).or_default()[field],
             };
-            if !seen.meanings.contains_key(&frame.id) {
-                let own = self.source.index_in(&field.subject(record.topic), frame.id);
-                // Most 64-bit numbers start like an id, and are too short to be told from data with a schema.
-                let is_number = field.of(record).is_some_and(|data| data.len() == 8) && !frame.is_in_header();
-                let meaning = match own {
-                    Some(index) => IdMeaning::Known(index, None),
-                    None if is_number => continue,
-                    None if seen.unknown_ids >= UNKNOWN_IDS_MAX => {
-                        seen.unchanged += 1;
-                        continue;
-                    }
-                    None => match self.source.find(frame.id).await? {
-                        Some(index) => IdMeaning::Known(index, Some(self.source.parse(index)?)),
-                        None => IdMeaning::Unknown,
-                    },
-                };
-                seen.unknown_ids += usize::from(matches!(meaning, IdMeaning::Unknown));
-                seen.meanings.insert(frame.id, meaning);
+            let is_short = may_be_number(record, field);
+            let is_own =
+                |seen: &FieldIds| matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(_, None)));
+            if is_short
+                && seen.has_numbers
+                && !is_own(seen)
+                && self.source.index_in(&field.subject(record.topic), frame.id).is_none()
+            {
+                continue;
             }
-            self.decoded.clear();
-            let mut matches = |schema: &Schema| {
-                schema
-                    .decode_frame(&frame, &Message::default(), JsonStyle::Standard, &mut self.decoded)
-                    .is_ok()
+            seen.resolve(&mut self.source, (record.topic, field), frame.id).await?;
+            let Some(target) = &mut self.target else {
+                seen.unchanged += u64::from(
+                    registers && !matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(..))),
+                );
+                continue;
             };
-            match (&seen.meanings[&frame.id], &mut self.target) {
-                (IdMeaning::Known(..), None) => {}
-                (IdMeaning::Known(index, schema), Some(target))
-                    if schema.as_deref().is_none_or(&mut matches) =>
-                {
-                    let id = target.id_of(&self.source, *index, frame.id).await?;
-                    new[field] = Some(id).filter(|id| *id != frame.id);
-                }
-                _ => seen.unchanged += 1,
+            let Some(index) = seen.index_of(&frame, &mut self.decoded) else {
+                seen.unchanged += u64::from(registers);
+                continue;
+            };
+            let id = target.id_of(&self.source, index, frame.id, registers).await?;
+            if id == frame.id {
+                continue;
             }
+            if field == RecordField::Key && !frame.is_in_header() && !target.rewrites_keys {
+                return Err(changed_keys(record.topic, frame.id));
+            }
+            seen.has_changed_numbers |= is_short && !is_own(seen);
+            new[field] = Some(id);
         }
         Ok(new)
     }
 
-    /// Returns a warning for each field of a topic in which records have kept what looks like an id.
+    fn fields(&self) -> impl Iterator<Item = (&str, RecordField, &FieldIds)> {
+        self.topics
+            .iter()
+            .flat_map(|(topic, fields)| RecordField::BOTH.map(|field| (&**topic, field, &fields[field])))
+    }
+
+    /// Returns a warning for each field of a topic in which an id was a guess.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
-        self.topics.iter().flat_map(|(topic, fields)| {
-            RecordField::BOTH.into_iter().filter(|field| fields[*field].unchanged > 0).map(move |field| {
-                let count = counted(fields[field].unchanged, &field.to_string());
-                format!(
-                    "copied {count} of {topic} unchanged: they start like a schema id, but match no schema"
-                )
-            })
+        self.fields().flat_map(|(topic, field, seen)| {
+            let count = counted(seen.unchanged, &field.to_string());
+            let kept = (seen.unchanged > 0).then(|| format!("copied {count} of {topic} unchanged: they start like a schema id, but match no schema"));
+            let changed = seen.has_changed_numbers.then(|| {
+                format!("replaced the schema id in {field}s of {topic} that have 8 bytes; if they are plain numbers, copy them with --no-schemas")
+            });
+            kept.into_iter().chain(changed)
         })
     }
+
+    /// Compares the registries, after the records have been read. `appends` allows the target to have more.
+    pub async fn differences(&mut self, appends: bool) -> Result<Vec<Failure>, OpsError> {
+        let Some(target) = &mut self.target else { return Ok(Vec::new()) };
+        let (mut found, registry) =
+            (target.differences(&self.source, appends).await?, target.registry.clone());
+        for (topic, field, seen) in self.fields().filter(|(.., seen)| !seen.has_numbers) {
+            for (id, _) in seen.meanings.iter().filter(|(_, meaning)| matches!(meaning, IdMeaning::Unknown)) {
+                if registry.source(*id).await.is_ok() {
+                    let message = format!(
+                        "{field}s of {topic} have schema id {id}, which the source lacks, so they would be read with a schema of the target"
+                    );
+                    found.push(
+                        crate::losses::difference(topic, message)
+                            .hint("if they have no schema, use --no-schemas"),
+                    );
+                }
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl FieldIds {
+    /// Finds the meaning of an id in a field of a topic, unless it is known.
+    async fn resolve(
+        &mut self,
+        source: &mut SourceSchemas,
+        (topic, field): (&str, RecordField),
+        id: SchemaId,
+    ) -> Result<(), OpsError> {
+        if self.meanings.contains_key(&id) {
+            return Ok(());
+        }
+        let meaning = match source.index_in(&field.subject(topic), id) {
+            Some(index) => IdMeaning::Known(index, None),
+            None if self.unknown_ids >= UNKNOWN_IDS_MAX => return Ok(()),
+            None => match Box::pin(source.find(id)).await? {
+                Some(index) => IdMeaning::Known(index, Some(source.parse(index)?)),
+                None => IdMeaning::Unknown,
+            },
+        };
+        self.unknown_ids += usize::from(matches!(meaning, IdMeaning::Unknown));
+        self.meanings.insert(id, meaning);
+        Ok(())
+    }
+
+    /// Returns the index of the schema of data, if it has one.
+    fn index_of(&self, frame: &Frame<'_>, buffer: &mut Vec<u8>) -> Option<usize> {
+        let IdMeaning::Known(index, schema) = self.meanings.get(&frame.id)? else { return None };
+        buffer.clear();
+        let matches = |schema: &Schema| {
+            schema.decode_frame(frame, &Message::default(), JsonStyle::Standard, buffer).is_ok()
+        };
+        schema.as_deref().is_none_or(matches).then_some(*index)
+    }
+}
+
+fn may_be_number(record: &RecordRef<'_>, field: RecordField) -> bool {
+    field.of(record).is_some_and(|data| data.len() == 8)
+        && !field.frame(record).is_some_and(|frame| frame.is_in_header())
+}
+
+/// Returns the refusal to give keys another schema id.
+pub(crate) fn changed_keys(topic: &str, id: SchemaId) -> OpsError {
+    let message = format!(
+        "did not copy topic \"{topic}\": its keys cannot keep schema id {id} in the target's registry, so producers would put them into other partitions"
+    );
+    OpsError::new(Kind::Refused, message)
+        .hint("use a registry or a schema context that allows the mode IMPORT and has neither this id nor the subject, \
+             or accept the new keys with --rewrite-keys")
 }

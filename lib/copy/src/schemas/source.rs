@@ -25,6 +25,20 @@ pub(crate) struct StoredSchema {
 }
 
 impl StoredSchema {
+    /// Gives a schema whose versions were deleted a subject of its own, so that it does not become the latest version of
+    /// another.
+    pub fn without_subject(id: Option<i32>, guid: Option<String>, schema: SchemaSource) -> Self {
+        let name = id.map(|id| id.to_string()).or_else(|| guid.clone()).unwrap_or_default();
+        let subject =
+            format!("kr-copy-{name}-{:016x}", twox_hash::XxHash3_64::oneshot(schema.text.as_bytes()));
+        Self { subject, version: 1, id, guid, compatibility: None, schema }
+    }
+
+    /// Returns true for the same version. A subject that was deleted permanently uses its numbers again.
+    pub fn is_same(&self, other: &Self) -> bool {
+        (&self.subject, self.version, self.id) == (&other.subject, other.version, other.id)
+    }
+
     fn ids(&self) -> impl Iterator<Item = SchemaId> {
         let guid = self.guid.as_ref().and_then(|guid| guid.parse().ok()).map(SchemaId::Guid);
         self.id.map(SchemaId::Number).into_iter().chain(guid)
@@ -108,8 +122,7 @@ impl SourceSchemas {
         self.stored.iter().position(|stored| stored.ids().any(|own| own == id))
     }
 
-    /// Returns the index of the schema with an id, and loads its subject if needed. A schema whose versions were deleted
-    /// gets a subject of its own, so that it does not become the latest version of another.
+    /// Returns the index of the schema with an id, and loads its subject if needed.
     pub async fn find(&mut self, id: SchemaId) -> Result<Option<usize>, OpsError> {
         let (None, Some(registry)) = (self.index_of_id(id), self.registry.clone()) else {
             return Ok(self.index_of_id(id));
@@ -129,25 +142,23 @@ impl SourceSchemas {
         }
         if self.index_of_id(id).is_none() {
             self.load_references(&schema, 0).await?;
-            let hash = twox_hash::XxHash3_64::oneshot(schema.text.as_bytes());
-            let subject = format!("kr-copy-{id}-{hash:016x}");
-            self.stored.push(StoredSchema {
-                subject,
-                version: 1,
-                id: number,
-                guid,
-                compatibility: None,
-                schema,
-            });
+            self.stored.push(StoredSchema::without_subject(number, guid, schema));
         }
         Ok(self.index_of_id(id))
     }
 
-    /// Returns the index of the schema that a reference names.
-    pub fn referenced(&self, Reference { subject, version, .. }: &Reference) -> Result<usize, OpsError> {
+    /// Returns the index of the schema that a reference of the schema at `index` names.
+    pub fn referenced(
+        &self,
+        index: usize,
+        Reference { subject, version, .. }: &Reference,
+    ) -> Result<usize, OpsError> {
         let missing =
             || OpsError::failed(format!("the source lacks the referenced schema {subject}@{version}"));
-        self.index_of(subject, *version).ok_or_else(missing)
+        self.stored[..index]
+            .iter()
+            .rposition(|stored| stored.subject == *subject && stored.version == *version)
+            .ok_or_else(missing)
     }
 
     /// Parses the schema at an index.
@@ -157,7 +168,7 @@ impl SourceSchemas {
             |error| OpsError::failed(format!("cannot use schema {subject}@{version}")).caused_by(error);
         let mut walk = ImportWalk::new(&schema.references);
         while let Some(reference) = walk.next_reference() {
-            let import = &self.stored[self.referenced(&reference)?].schema;
+            let import = &self.stored[self.referenced(index, &reference)?].schema;
             walk.add(reference.name, &import.text, &import.references).map_err(invalid)?;
         }
         Ok(Arc::new(Schema::parse(schema.format, &schema.text, &walk.into_imports()).map_err(invalid)?))

@@ -1,20 +1,29 @@
 //! Registers the schemas of a source in the registry of a target. A subject gets its versions in their order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kr_ops::change::{Change, CompatibilityLevel};
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
+use kr_ops::report::Failure;
 use kr_records::schemas::RecordField;
 use kr_registry::{Deleted, Registry, SchemaSource, SubjectVersion};
-use kr_schema::{Level, Reference, SchemaId};
+use kr_schema::{Level, Reference, Schema, SchemaId};
+use kr_text::shell::operand;
 
 use super::SourceSchemas;
+use super::version::{NewVersion, end_import, usable_id};
+use crate::losses::difference;
 
 /// Registry of a target, with the versions that the schemas of the source have there.
 #[derive(Debug)]
 pub(crate) struct TargetSchemas {
-    registry: Registry,
+    pub registry: Registry,
+    /// True if keys may get other ids, which changes the partitions that producers choose for them.
+    pub rewrites_keys: bool,
+    /// Indexes of the schemas that records use.
+    used: BTreeSet<usize>,
     /// New names of the subjects of the copied topics.
     subjects: BTreeMap<String, String>,
     /// Versions by the index of the schema in the source.
@@ -34,6 +43,8 @@ impl TargetSchemas {
         Self {
             registry,
             subjects,
+            rewrites_keys: false,
+            used: BTreeSet::new(),
             versions: BTreeMap::new(),
             levels: BTreeMap::new(),
             registered: Vec::new(),
@@ -56,7 +67,7 @@ impl TargetSchemas {
                 needed.insert(index);
                 subjects.insert(&stored.subject);
                 for reference in &stored.schema.references {
-                    needed.insert(source.referenced(reference)?);
+                    needed.insert(source.referenced(index, reference)?);
                 }
             }
         }
@@ -67,7 +78,7 @@ impl TargetSchemas {
     fn translated(&self, source: &SourceSchemas, index: usize) -> Option<SchemaSource> {
         let schema = &source.stored[index].schema;
         let reference = |reference: &Reference| {
-            let found = self.versions.get(&source.referenced(reference).ok()?)?;
+            let found = self.versions.get(&source.referenced(index, reference).ok()?)?;
             Some(Reference {
                 name: reference.name.clone(),
                 subject: found.subject.clone(),
@@ -95,67 +106,195 @@ impl TargetSchemas {
             if self.look_up(source, index).await? || subjects.contains(&subject) {
                 continue;
             }
-            if let Some(level) = source.stored[index].compatibility.as_deref().and_then(Level::from_name)
-                && self.registry.versions(&subject, Deleted::Hidden).await?.is_empty()
-                && self.registry.own_level(Some(&subject)).await.is_ok_and(|own| own.is_none())
-                && self.registry.inherited_level(Some(&subject)).await.is_ok_and(|default| default != level)
-            {
-                let after = Some(level.name().to_owned());
+            let level = self.new_level(source, index).await?;
+            // A breaking change may need the level NONE for a moment.
+            if level.is_some() || has_breaking_change(source, &source.stored[index].subject) {
+                let after = level.map(|level| level.name().to_owned());
                 levels.push(CompatibilityLevel { target: subject.clone(), before: None, after });
-                self.levels.insert(subject.clone(), level);
             }
+            self.levels.extend(level.map(|level| (subject.clone(), level)));
             subjects.push(subject);
         }
         let levels = (!levels.is_empty()).then_some(Change::SetCompatibility(levels));
         Ok(levels.into_iter().chain([Change::RegisterSchemas(subjects)]).collect())
     }
 
-    /// Registers the subjects of a topic of the source.
-    pub async fn register_topic(&mut self, source: &SourceSchemas, topic: &str) -> Result<(), OpsError> {
-        let subjects = RecordField::BOTH.map(|field| field.subject(topic));
-        self.register(source, Self::needed(source, &|subject| subjects.contains(subject))?).await
+    /// Returns the level of the source if the subject is new in the target, and would get another one there.
+    async fn new_level(&self, source: &SourceSchemas, index: usize) -> Result<Option<Level>, OpsError> {
+        let subject = self.subject(source, index);
+        let Some(level) = source.stored[index].compatibility.as_deref().and_then(Level::from_name) else {
+            return Ok(None);
+        };
+        let is_needed = self.registry.versions(subject, Deleted::Hidden).await?.is_empty()
+            && self.registry.own_level(Some(subject)).await.is_ok_and(|own| own.is_none())
+            && self.registry.inherited_level(Some(subject)).await.is_ok_and(|default| default != level);
+        Ok(is_needed.then_some(level))
     }
 
-    async fn register(&mut self, source: &SourceSchemas, indexes: BTreeSet<usize>) -> Result<(), OpsError> {
-        for index in indexes {
+    /// Returns the ids of a subject of the source that the target cannot keep.
+    pub async fn changing_ids(
+        &mut self,
+        source: &SourceSchemas,
+        subject: &str,
+    ) -> Result<Vec<SchemaId>, OpsError> {
+        let mut ids = Vec::new();
+        for index in Self::needed(source, &|own| own == subject)? {
+            let stored = &source.stored[index];
+            let is_kept = match self.look_up(source, index).await? {
+                true => Some(self.versions[&index].id) == stored.id,
+                false => usable_id(&self.registry, stored.id, &stored.schema).await?.is_some(),
+            };
+            ids.extend(stored.id.filter(|_| !is_kept && stored.subject == subject).map(SchemaId::Number));
+        }
+        Ok(ids)
+    }
+
+    /// Stops copying the subjects of a topic of the source.
+    pub fn leave_out(&mut self, topic: &str) {
+        RecordField::BOTH.into_iter().for_each(|field| drop(self.subjects.remove(&field.subject(topic))));
+    }
+
+    /// Registers the subjects of topics of the source, and returns the topics that have failed. Subjects that keep their
+    /// ids come first, because a new id could take one of theirs.
+    pub async fn register_topics(
+        &mut self,
+        source: &SourceSchemas,
+        topics: Vec<String>,
+    ) -> BTreeMap<String, OpsError> {
+        let (mut ordered, mut failed) = (BTreeSet::new(), BTreeMap::new());
+        for (topic, field) in topics.iter().flat_map(|topic| RecordField::BOTH.map(|field| (topic, field))) {
+            let subject = field.subject(topic);
+            let changes = self.changing_ids(source, &subject).await.is_ok_and(|ids| !ids.is_empty());
+            // An empty registry without imports gives out the same ids if it gets the schemas in their order.
+            let first_id =
+                source.stored.iter().find(|stored| stored.subject == subject).map(|stored| stored.id);
+            ordered.extend(first_id.map(|id| (changes, id, subject, topic)));
+        }
+        for (_, _, subject, topic) in ordered {
+            failed.extend(self.register(source, &subject).await.err().map(|error| (topic.clone(), error)));
+        }
+        failed
+    }
+
+    /// Registers a subject of the source, after those that it refers to.
+    async fn register(&mut self, source: &SourceSchemas, wanted: &str) -> Result<(), OpsError> {
+        let mut subjects = BTreeSet::new();
+        for index in Self::needed(source, &|subject| subject == wanted)? {
+            let subject = self.subject(source, index).to_owned();
+            subjects.insert(subject.clone());
             if self.look_up(source, index).await? {
                 continue;
             }
-            let subject = self.subject(source, index).to_owned();
             let lost =
                 || OpsError::failed(format!("the registry of the target does not list \"{subject}\" yet"));
             if let Some(level) = self.levels.remove(&subject) {
                 self.registry.set_level(Some(&subject), Some(level)).await?;
             }
-            self.registry
-                .register(&subject, &self.translated(source, index).ok_or_else(lost)?, false)
-                .await?;
+            let schema = self.translated(source, index).ok_or_else(lost)?;
+            let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
+            let is_earlier = |latest| {
+                self.versions
+                    .range(..index)
+                    .any(|(_, known)| known.subject == subject && known.version == latest)
+            };
+            let version = NewVersion {
+                registry: &self.registry,
+                subject: &subject,
+                schema,
+                original: &source.stored[index],
+            };
+            version.register(latest.is_none_or(is_earlier)).await?;
             self.look_up(source, index).await?;
             let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(lost)?;
             self.registered.push(format!("{subject}@{version} with id {id}"));
         }
+        for subject in subjects {
+            end_import(&self.registry, &subject).await?;
+        }
         Ok(())
     }
 
-    /// Returns the id in the target of the schema at an index, in the form of `old`. Registers its subject if needed.
+    /// Returns the id in the target of the schema at an index, in the form of `old`. A missing subject is registered if
+    /// `registers` is true, and otherwise keeps the id.
     pub async fn id_of(
         &mut self,
         source: &SourceSchemas,
         index: usize,
         old: SchemaId,
+        registers: bool,
     ) -> Result<SchemaId, OpsError> {
-        if !self.versions.contains_key(&index) {
-            let own = &source.stored[index].subject;
-            Box::pin(self.register(source, Self::needed(source, &|subject| subject == own)?)).await?;
+        let own = &source.stored[index].subject;
+        if !self.versions.contains_key(&index) && registers {
+            Box::pin(self.register(source, own)).await?;
+        } else if self.used.insert(index) {
+            for index in Self::needed(source, &|subject| subject == own)? {
+                Box::pin(self.look_up(source, index)).await?;
+            }
         }
-        let SubjectVersion { id, guid, .. } = &self.versions[&index];
+        let Some(SubjectVersion { id, guid, .. }) = self.versions.get(&index) else { return Ok(old) };
         let guid =
             guid.as_ref().filter(|_| matches!(old, SchemaId::Guid(_))).and_then(|guid| guid.parse().ok());
         Ok(guid.map_or(SchemaId::Number(*id), SchemaId::Guid))
+    }
+
+    /// Compares the subjects of the topics and the schemas of the records. `appends` allows the target's subjects to have
+    /// later versions and other levels.
+    pub async fn differences(
+        &mut self,
+        source: &SourceSchemas,
+        appends: bool,
+    ) -> Result<Vec<Failure>, OpsError> {
+        let (mut found, mut indexes) =
+            (Vec::new(), Self::needed(source, &|subject| self.subjects.contains_key(subject))?);
+        indexes.extend(&self.used);
+        for index in indexes {
+            let (stored, subject) = (&source.stored[index], self.subject(source, index).to_owned());
+            let differs = |text: String| difference(&subject, format!("subject \"{subject}\" {text}"));
+            if !self.look_up(source, index).await? {
+                found.push(differs(format!("lacks version {} of the source", stored.version)));
+                continue;
+            }
+            let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
+            if appends || has_later || !self.subjects.contains_key(&stored.subject) {
+                continue;
+            }
+            if self.registry.versions(&subject, Deleted::Hidden).await?.pop()
+                != Some(self.versions[&index].version)
+            {
+                let hint = format!("`kr schema show {}` prints it", operand(&subject));
+                found.push(differs("has another latest version than in the source".to_owned()).hint(hint));
+            }
+            if let Some(wanted) = &stored.compatibility
+                && let Ok(level) = self.registry.level(&subject).await
+                && level.name() != wanted
+            {
+                let hint =
+                    format!("run `kr schema compatibility set {} {}`", operand(&subject), operand(wanted));
+                found.push(
+                    differs(format!("has the compatibility level {}, and its source {wanted}", level.name()))
+                        .hint(hint),
+                );
+            }
+        }
+        Ok(found)
     }
 
     /// Reports the versions that were registered since the last call.
     pub fn report_versions(&mut self, observer: &mut dyn Observer) {
         self.registered.drain(..).for_each(|version| observer.note(format!("registered {version}")));
     }
+}
+
+/// Returns true if a version of a subject breaks the level that the subject has now.
+fn has_breaking_change(source: &SourceSchemas, subject: &str) -> bool {
+    let mut earlier: Vec<(i32, Arc<Schema>)> = Vec::new();
+    source.stored.iter().enumerate().filter(|(_, stored)| stored.subject == subject).any(|(index, stored)| {
+        let Ok(schema) = source.parse(index) else { return false };
+        let level =
+            stored.compatibility.as_deref().and_then(Level::from_name).filter(|level| *level != Level::None);
+        let versions: Vec<_> = earlier.iter().map(|(version, schema)| (*version, &**schema)).collect();
+        let is_breaking = !level.unwrap_or_default().check(&schema, &versions).is_empty();
+        earlier.push((stored.version, schema));
+        is_breaking
+    })
 }

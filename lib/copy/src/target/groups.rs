@@ -13,6 +13,7 @@ use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::failures;
+use kr_ops::resend::translate_metadata;
 use kr_wire::ids::Offset;
 
 use super::ClusterCopy;
@@ -61,7 +62,7 @@ impl ClusterCopy {
     }
 
     /// Finds the groups whose offsets can be set.
-    pub(super) async fn plan_groups(&mut self) {
+    pub(super) async fn plan_groups(&mut self) -> Result<(), OpsError> {
         let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
         let mut found = self.changeable_groups(&ids).await;
         let ids: Vec<String> = found.keys().cloned().collect();
@@ -69,33 +70,91 @@ impl ClusterCopy {
             found.remove(&denied.target);
             self.tally.failures.push(denied);
         }
+        let translated = self.translate()?;
         for (id, (_, current)) in found {
-            let offsets = self.source.contents.groups[&id].offsets.iter();
-            let replaces =
-                offsets.filter_map(|source| self.other_offset(&id, source, &current)?.1).next().is_some();
+            let mut replaces = false;
+            for source in self.source.contents.groups[&id].offsets.clone() {
+                let Some((target, Some(other))) = self.other_offset(&id, &source, &current) else { continue };
+                let (partition, new) =
+                    (partition_of(&source.topic, source.partition), translated.of(&source, source.offset));
+                if self.tally.failed.contains(&partition) {
+                    continue;
+                }
+                // Consumers commit with a leader epoch, and a run on another machine does not.
+                let is_of_other_run =
+                    self.discovered.contains(&partition) && current[&target].leader_epoch.is_none();
+                let is_copied = self.progress(&partition).is_some_and(|known| source.offset <= known.next);
+                let is_unchanged = new == Some(other) && is_copied;
+                if is_of_other_run || is_unchanged {
+                    self.record(
+                        &partition,
+                        Entry::Commit { group: id.clone(), partition: source.partition, target: other },
+                    );
+                }
+                replaces |= !(is_unchanged || is_of_other_run && Some(other) <= new);
+            }
             self.groups.insert(id, replaces);
         }
         for topic in self.tally.topics.values_mut() {
             topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
         }
+        Ok(())
+    }
+
+    /// Returns the offset for a group that has `current` in the target, and a warning. The target may have earlier records
+    /// of the same source, whose offsets are unknown. A group that is before this copy must not skip them.
+    fn without_skipping(
+        &self,
+        group: &str,
+        source: &SourceOffset,
+        new: i64,
+        current: Option<i64>,
+    ) -> (i64, Option<String>) {
+        let partition = partition_of(&source.topic, source.partition);
+        let Some((known, log)) = self.progress(&partition).zip(self.logs.get(&partition)) else {
+            return (new, None);
+        };
+        let (target, position) = (self.target_of(&partition), current.unwrap_or(0).max(log.start));
+        if position >= known.target_start {
+            return (new, None);
+        }
+        if source.offset < known.first {
+            let reason =
+                format!("its offset {} in the source is before the records of this copy", source.offset);
+            return (
+                position,
+                Some(format!(
+                    "group \"{group}\" continues at offset {position} of {target}, and may read records again: {reason}"
+                )),
+            );
+        }
+        let passes_others = current.is_some() && self.topics[&source.topic].has_other_records;
+        let warning = format!(
+            "group \"{group}\" moves from offset {position} to {new} of {target}, past records that this copy has not written"
+        );
+        (new, passes_others.then_some(warning))
     }
 
     /// Returns the target offsets by source topic, partition and offset, for the partitions that were copied completely.
-    fn translate(&mut self) -> Result<BTreeMap<String, Translation>, OpsError> {
+    fn translate(&self) -> Result<Translation, OpsError> {
         let mut wanted: BTreeMap<&str, BTreeSet<(i32, i64)>> = BTreeMap::new();
         for source in self.source.contents.groups.values().flat_map(|group| &group.offsets) {
             let partition = partition_of(&source.topic, source.partition);
             if !self.tally.failed.contains(&partition) && !self.source.incomplete.contains(&partition) {
-                wanted.entry(&source.topic).or_default().insert((source.partition, source.offset));
+                let positions = wanted.entry(&source.topic).or_default();
+                positions.insert((source.partition, source.offset));
+                translate_metadata(source.offset, &source.metadata, &mut |offset| {
+                    positions.insert((source.partition, offset));
+                    offset
+                });
             }
         }
         let mut translated = BTreeMap::new();
         for (name, positions) in wanted {
-            let Some(topic) = self.topics.get_mut(name) else { continue };
-            translated
-                .insert(name.to_owned(), topic.with_progress(|progress| progress.translate(positions))?);
+            let Some(topic) = self.topics.get(name) else { continue };
+            translated.insert(name.to_owned(), topic.translate(positions)?);
         }
-        Ok(translated)
+        Ok(Translation(translated))
     }
 
     /// Commits the translated offsets.
@@ -109,13 +168,14 @@ impl ClusterCopy {
             let group_type = if is_new_share_group { GroupType::Share } else { standing.group_type };
             let (mut rows, mut copied) = (Vec::new(), BTreeMap::new());
             for source in &group.offsets {
-                let new = translated
-                    .get(&source.topic)
-                    .and_then(|topic| topic.get(&(source.partition, source.offset)));
-                let Some((&new, (partition, other))) = new.zip(self.other_offset(&id, source, &current))
+                let Some((new, (partition, other))) =
+                    translated.of(source, source.offset).zip(self.other_offset(&id, source, &current))
                 else {
                     continue;
                 };
+                let (new, warning) =
+                    self.without_skipping(&id, source, new, current.get(&partition).map(|at| at.offset.0));
+                warnings.extend(warning);
                 if let Some(other) = other.filter(|other| *other > new) {
                     warnings.push(format!(
                         "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
@@ -133,12 +193,7 @@ impl ClusterCopy {
                     new,
                     ..OffsetChange::default()
                 });
-                // Leader epochs of the source mean nothing in the target.
-                let metadata = source.metadata.clone();
-                copied.insert(
-                    partition,
-                    CommittedOffset { offset: Offset(new), leader_epoch: None, metadata, lag: None },
-                );
+                copied.insert(partition, translated.commit(source, new));
             }
             changes.push(GroupChange {
                 group: id,
@@ -179,5 +234,20 @@ impl ClusterCopy {
     }
 }
 
-/// Target offsets by partition and source offset.
-type Translation = BTreeMap<(i32, i64), i64>;
+/// Target offsets by source topic, partition and offset.
+struct Translation(BTreeMap<String, BTreeMap<(i32, i64), i64>>);
+
+impl Translation {
+    /// Translates an offset in the partition of a commit.
+    fn of(&self, commit: &SourceOffset, offset: i64) -> Option<i64> {
+        self.0.get(&commit.topic)?.get(&(commit.partition, offset)).copied()
+    }
+
+    /// Returns a commit for the target. Leader epochs of the source mean nothing there.
+    fn commit(&self, source: &SourceOffset, new: i64) -> CommittedOffset {
+        let metadata = translate_metadata(source.offset, &source.metadata, &mut |offset| {
+            self.of(source, offset).unwrap_or(new)
+        });
+        CommittedOffset { offset: Offset(new), leader_epoch: None, metadata, lag: None }
+    }
+}

@@ -3,17 +3,22 @@
 //! [`ClusterCopy::plan`] changes nothing. Its [intent](ClusterCopy::intent) must pass the review of changes before
 //! [`ClusterCopy::run`] can send anything.
 
+mod definition;
+mod failures;
 mod groups;
 mod progress;
 mod resume;
+mod subjects;
 mod topics;
+mod verify;
 mod writer;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use kr_client::Client;
+use kr_client::admin::TopicPartition;
 use kr_client::undo::UndoData;
 use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy};
 use kr_ops::error::OpsError;
@@ -21,17 +26,23 @@ use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
 use kr_text::count::counted;
+use kr_wire::ids::ProducerId;
+use tokio::time::Instant;
 
+use self::progress::{Entry, PartitionProgress};
 use self::topics::TargetTopic;
-use crate::batch::Run;
+use crate::compare::Rules;
 use crate::contents::{Ranges, is_compacted, partition_of};
-use crate::schemas::{SchemaCopy, TargetSchemas};
+use crate::schemas::SchemaCopy;
 use crate::source::Source;
 use crate::tally::{Tally, TopicCopy, length};
-use crate::verify::{Counterpart, compare};
 
 /// Stands for the name of the source in the name of the target.
 pub const TOPIC_PLACEHOLDER: &str = "{topic}";
+
+/// Age of a plan from which the targets are examined again. Another run may have written since, and the broker may have
+/// forgotten its sequence.
+const PLAN_MAX_AGE: Duration = Duration::from_secs(1);
 
 /// Options of a copy into a cluster.
 #[derive(Debug)]
@@ -44,6 +55,10 @@ pub struct TargetOptions {
     pub configs: BTreeMap<String, String>,
     /// True if the target may have records from elsewhere.
     pub appends: bool,
+    /// True if keys may get other schema ids.
+    pub rewrites_keys: bool,
+    /// True if the sides are compared without a copy.
+    pub only_compares: bool,
     /// Identity of the target cluster.
     pub cluster: Option<String>,
     /// Directory of the progress files.
@@ -59,6 +74,12 @@ pub struct ClusterCopy {
     options: TargetOptions,
     /// Target topics by the name of their source.
     topics: BTreeMap<String, TargetTopic>,
+    /// Offsets that the targets had when they were last asked, by source partition.
+    logs: Ranges,
+    /// Source partitions whose progress was found in the target, and not in a file.
+    discovered: BTreeSet<TopicPartition>,
+    has_registry: bool,
+    planned_at: Instant,
     schema_changes: Vec<Change>,
     /// Groups whose offsets are set, each with true if that replaces offsets from elsewhere.
     groups: BTreeMap<String, bool>,
@@ -75,12 +96,16 @@ impl ClusterCopy {
         options: TargetOptions,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
-        let tally = Tally::new(std::mem::take(&mut source.failures));
+        let tally = source.start_tally(observer);
         let mut copy = Self {
             source,
             client: client.clone(),
             options,
             topics: BTreeMap::new(),
+            logs: Ranges::new(),
+            discovered: BTreeSet::new(),
+            has_registry: registry.is_some(),
+            planned_at: Instant::now(),
             schema_changes: Vec::new(),
             groups: BTreeMap::new(),
             tally,
@@ -88,55 +113,25 @@ impl ClusterCopy {
         };
         copy.plan_topics(observer).await?;
         copy.plan_schemas(registry, observer).await?;
+        copy.plan_resume(observer).await?;
         copy.source.contents.topics.retain(|name, _| copy.topics.contains_key(name));
         copy.source.contents.drop_other_offsets();
         for (name, topic) in &copy.topics {
             copy.tally.add_topic(&copy.source.contents, name, &topic.name, topic.new.is_some());
         }
         copy.tally.estimate(&copy.ranges());
-        copy.plan_groups().await;
+        if !copy.options.only_compares {
+            copy.plan_groups().await?;
+        }
         Ok(copy)
-    }
-
-    async fn plan_schemas(
-        &mut self,
-        registry: Option<Registry>,
-        observer: &mut dyn Observer,
-    ) -> Result<(), OpsError> {
-        let Some(mut schemas) = self.source.schemas.take().filter(|_| !self.topics.is_empty()) else {
-            return Ok(());
-        };
-        if registry.as_ref().map(Registry::urls) == schemas.registry.as_ref().map(Registry::urls)
-            && registry.is_some()
-        {
-            return Ok(());
-        }
-        for name in self.topics.keys().cloned().collect::<Vec<_>>() {
-            // Without a registry in the target, the schemas are needed only for the warning.
-            if let (Err(error), Some(_)) = (schemas.load_topic(&name).await, &registry) {
-                self.drop_topic(&name, Failure::of_command(&error));
-            }
-        }
-        let Some(registry) = registry else {
-            if !schemas.stored.is_empty() {
-                observer.warn(
-                    "the target has no schema registry, so the records keep the schema ids of the source"
-                        .to_owned(),
-                );
-            }
-            return Ok(());
-        };
-        let names = self.topics.iter().map(|(name, topic)| (name.as_str(), topic.name.as_str()));
-        let mut target = TargetSchemas::new(registry, names);
-        self.schema_changes = target.plan(&schemas).await?;
-        self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
-        Ok(())
     }
 
     /// Gives up a topic, given by its name in the source.
     fn drop_topic(&mut self, name: &str, failure: Failure) {
         self.tally.topics.remove(name);
         self.topics.remove(name);
+        let schemas = self.source.converter.schemas.as_mut().and_then(|schemas| schemas.target.as_mut());
+        schemas.into_iter().for_each(|schemas| schemas.leave_out(name));
         self.tally.failures.push(Failure { target: name.to_owned(), ..failure });
     }
 
@@ -146,7 +141,8 @@ impl ClusterCopy {
         ranges.retain(|partition, range| {
             let Some(topic) = self.topics.get(&*partition.topic) else { return false };
             let progress = topic.progress.state.partitions.get(&partition.partition.0);
-            range.start = progress.map_or(range.start, |progress| progress.next);
+            range.start =
+                progress.map_or(range.start, |progress| self.source.continue_at(range, progress.next));
             !self.tally.failed.contains(partition)
         });
         ranges
@@ -154,17 +150,27 @@ impl ClusterCopy {
 
     /// Returns the changes to review.
     pub fn intent(&self) -> Intent {
-        let mut left: BTreeMap<String, u64> = BTreeMap::new();
-        for (partition, range) in self.ranges() {
-            *left.entry(partition.topic.to_string()).or_default() += length(&range);
-        }
-        let copied = |(name, topic): (&String, &TargetTopic)| CopiedTopic {
-            name: topic.name.clone(),
-            offsets: left.get(name).copied().unwrap_or(0),
-            has_other_records: topic.has_other_records,
-            oldest_ms: self.source.contents.topics[name].oldest_timestamp.filter(|_| !topic.is_continued),
-            source_configs: self.source.contents.topics[name].effective_configs.clone(),
-            target_configs: topic.configs.clone(),
+        let ranges = self.ranges();
+        let copied = |(name, topic): (&String, &TargetTopic)| {
+            let described = &self.source.contents.topics[name];
+            let left = || ranges.range(partition_of(name, 0)..=partition_of(name, i32::MAX));
+            let stored = || {
+                self.source
+                    .archive()
+                    .map(|archive| left().map(|(partition, range)| archive.stored(partition, range)))
+            };
+            CopiedTopic {
+                name: topic.name.clone(),
+                offsets: left().map(|(_, range)| length(range)).sum(),
+                has_other_records: topic.has_other_records,
+                oldest_ms: match stored() {
+                    Some(stored) => stored.filter_map(|stored| stored.oldest_ms).min(),
+                    None => described.oldest_timestamp.filter(|_| !topic.is_continued),
+                },
+                restored_bytes: stored().and_then(|stored| stored.map(|stored| stored.bytes as i64).max()),
+                source_configs: described.effective_configs.clone(),
+                target_configs: topic.configs.clone(),
+            }
         };
         let records = RecordCopy {
             topics: self.topics.iter().map(copied).collect(),
@@ -192,19 +198,29 @@ impl ClusterCopy {
     pub async fn run(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         self.tally.begin_copy();
         self.create_topics(observer).await?;
-        for name in self.topics.keys().cloned().collect::<Vec<_>>() {
-            if let Some(SchemaCopy { source, target: Some(target), .. }) = &mut self.source.converter.schemas
-                && let Err(error) = target.register_topic(source, &name).await
-            {
+        if let Some(SchemaCopy { source, target: Some(target), .. }) = &mut self.source.converter.schemas {
+            for (name, error) in target.register_topics(source, self.topics.keys().cloned().collect()).await {
                 self.drop_topic(&name, Failure::of_command(&error));
             }
         }
+        if self.planned_at.elapsed() > PLAN_MAX_AGE {
+            self.resume(self.existing_partitions(), observer).await?;
+        }
+        let continued = self.topics.iter().filter(|(_, topic)| topic.is_continued);
+        let earlier: Vec<_> =
+            continued.map(|(name, topic)| (name.clone(), topic.progress.modified_ms())).collect();
+        let ranges = self.ranges();
         self.report_schemas(observer);
         let written = self.write_records(observer).await;
         observer.notify(Event::ProgressEnded);
         self.report_schemas(observer);
         written?;
         warn_each(observer, self.source.converter.schemas.iter().flat_map(SchemaCopy::warnings));
+        let earlier = earlier.iter().map(|(name, ms)| (name.as_str(), *ms)).collect();
+        self.source.warn_of_tombstones(earlier, &ranges, &self.tally, observer);
+        if !self.tally.verifies {
+            self.source.report_stray_ids(self.has_registry, &mut self.tally, observer).await;
+        }
         self.commit_offsets(observer).await?;
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(|progress| progress.sync()))
     }
@@ -221,53 +237,42 @@ impl ClusterCopy {
         }
     }
 
-    /// Compares the selected records of the source with their copies.
-    pub async fn verify(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let mut ranges = self.ranges();
-        let mut counterparts = BTreeMap::new();
-        for (name, topic) in &mut self.topics {
-            let mut mappings: BTreeMap<i32, Vec<(Run, i64)>> = BTreeMap::new();
-            topic.with_progress(|progress| {
-                progress
-                    .replay(&mut |index, run, target| extend(mappings.entry(index).or_default(), run, target))
-            })?;
-            for index in self.source.contents.topics[name].offsets.keys() {
-                let (partition, progress) =
-                    (partition_of(name, *index), topic.progress.state.partitions.get(index));
-                let Some(range) = ranges.get_mut(&partition) else { continue };
-                let first = progress.map_or(range.start, |progress| progress.first);
-                let counterpart = Counterpart {
-                    partition: partition_of(&topic.name, *index),
-                    mapping: mappings.remove(index).unwrap_or_default(),
-                    // Another replica may still have records that compaction had removed from the one that was read.
-                    selected_before: if self.source.has_tail
-                        || is_compacted(&self.source.contents.topics[name].effective_configs)
-                    {
-                        range.start
-                    } else {
-                        0
-                    },
-                    may_lack_records: is_compacted(&topic.configs),
-                    complete_from: None,
-                };
-                range.start = first;
-                counterparts.insert(partition, counterpart);
-            }
-        }
-        self.tally.begin_progress("verifying", &ranges);
-        compare(self.source.read(ranges)?, &self.client, counterparts, &mut self.tally, observer).await;
-        Ok(())
+    fn is_same_cluster(&self) -> bool {
+        self.options.cluster.is_some() && self.source.contents.cluster_id == self.options.cluster
     }
-}
 
-/// Adds a run to a mapping, as part of the last one if it continues that on both sides.
-fn extend(mapping: &mut Vec<(Run, i64)>, run: Run, target: i64) {
-    match mapping.last_mut() {
-        Some((last, first))
-            if last.end() == run.0 && *first + i64::from(last.1) == target && last.1 < 1 << 31 =>
-        {
-            last.1 += run.1;
+    /// Returns the target of a source partition. Like the following functions, it needs a topic that is not given up.
+    fn target_of(&self, partition: &TopicPartition) -> TopicPartition {
+        partition_of(&self.topics[&*partition.topic].name, partition.partition.0)
+    }
+
+    fn topic_mut(&mut self, partition: &TopicPartition) -> &mut TargetTopic {
+        self.topics.get_mut(&*partition.topic).expect("the topic is not given up")
+    }
+
+    fn record(&mut self, partition: &TopicPartition, entry: Entry) {
+        self.topic_mut(partition).progress.record(entry);
+    }
+
+    fn record_leader_epoch(&mut self, partition: &TopicPartition) {
+        if let Some(epoch) = self.source.contents.leader_epoch(partition) {
+            self.record(partition, Entry::LeaderEpoch { partition: partition.partition.0, epoch });
         }
-        _ => mapping.push((run, target)),
+    }
+
+    fn progress(&self, partition: &TopicPartition) -> Option<&PartitionProgress> {
+        self.topics.get(&*partition.topic)?.progress.state.partitions.get(&partition.partition.0)
+    }
+
+    /// Returns true if a producer in the target of a source partition belongs to this copy.
+    fn is_own_producer(&self, partition: &TopicPartition, producer: Option<ProducerId>) -> bool {
+        let current = || Some(self.progress(partition)?.sequence?.producer);
+        producer
+            .is_some_and(|id| self.topics[&*partition.topic].progress.mark.is_on(id) || current() == Some(id))
+    }
+
+    fn rules(&self, partition: &TopicPartition) -> Rules {
+        let is_target_compacted = is_compacted(&self.topics[&*partition.topic].configs);
+        Rules { is_target_compacted, appends: self.options.appends, ..self.source.rules(partition) }
     }
 }

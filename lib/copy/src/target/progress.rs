@@ -1,20 +1,28 @@
 //! Progress file of a topic: which source offset each record of the target has. `docs/reference/format.md` has its format.
 //!
-//! A batch is noted before it is sent, with its producer id and sequence number, and again when it is acknowledged. After
-//! a kill, each partition therefore has at most one batch in doubt. The file only grows, and is read as a stream.
+//! It is a cache: [`super::resume`] finds the same from the records of both sides. Records are noted before they are sent
+//! and when they are acknowledged, so that a user who may not read the target can continue too. The file only grows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use kr_client::file_lock::LockableFile;
 use kr_client::private_file::{ExistingFile, open_private};
+use kr_client::produce::Sequence;
+use kr_wire::ids::ProducerId;
 use serde::{Deserialize, Serialize};
 
 use crate::batch::{Run, count_of, end_of};
 
-const FORMAT: &str = "kr.copy-progress/v1";
+const FORMAT: &str = "kr.copy-progress/v2";
+
+/// Format with one batch in flight.
+const FORMAT_1: &str = "kr.copy-progress/v1";
+
+/// Number of low bits in which the producer ids of one copy differ.
+const START_BITS: u32 = 24;
 
 /// Source and target of a copy. Equal ones share a file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,22 +35,66 @@ pub(super) struct CopyIdentity {
     pub target_topic: String,
 }
 
+/// High bits of all producer ids of a copy. They are far above the ids that brokers give out.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProducerMark(i64);
+
+impl ProducerMark {
+    /// Returns the sequence with which every run starts that finds this end in the target, and no batch to continue.
+    pub fn sequence_at(self, target_end: i64) -> Sequence {
+        let low = twox_hash::XxHash3_64::oneshot(&target_end.to_be_bytes()) >> (64 - START_BITS);
+        Sequence { producer: ProducerId(self.0 << START_BITS | low as i64), epoch: 0, number: 0 }
+    }
+
+    /// Returns true if a producer id belongs to this copy.
+    pub fn is_on(self, producer: ProducerId) -> bool {
+        producer.0 >> START_BITS == self.0
+    }
+}
+
+impl CopyIdentity {
+    /// Returns the mark, which is the same on every machine. It is stored in the targets, so it must never change.
+    fn mark(&self) -> ProducerMark {
+        let [cluster, id] =
+            [&self.source_cluster, &self.source_topic_id].map(|id| id.as_deref().unwrap_or_default());
+        let hash = twox_hash::XxHash3_64::oneshot(
+            [cluster, &self.source_topic, id, &self.selection].join("\n").as_bytes(),
+        );
+        ProducerMark(((hash >> 2 | 1 << 62) >> START_BITS) as i64)
+    }
+}
+
 /// Line of the file.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Entry {
-    /// First line.
+    /// First line, and the line at which the format changes.
     Copy { format: String, of: CopyIdentity, target_topic_id: Option<String> },
     /// The partition continues at these offsets.
     At { partition: i32, source: i64, target: i64 },
     /// The source has this leader epoch at the start of a run.
     LeaderEpoch { partition: i32, epoch: i32 },
-    /// A batch is about to be sent.
+    /// The target has lost all copied records, so the partition starts again.
+    Reset { partition: i32 },
+    /// The next batch has this producer id, epoch and sequence number.
+    Producer { partition: i32, id: i64, epoch: i16, sequence: i32 },
+    /// Records are about to be sent.
+    Queued { partition: i32, runs: Vec<Run> },
+    /// The target has records from this offset.
+    Written { partition: i32, runs: Vec<Run>, target: i64 },
+    /// Format 1: a batch is about to be sent.
     Send { partition: i32, batch: SentBatch },
-    /// The target has the last batch that was sent, from this offset.
+    /// Format 1: the target has the last batch that was sent, from this offset.
     Ack { partition: i32, target: i64 },
     /// An offset is about to be committed.
     Commit { group: String, partition: i32, target: i64 },
+}
+
+impl Entry {
+    /// Returns the entry for the sequence of the next batch.
+    pub fn producer(partition: i32, Sequence { producer, epoch, number }: Sequence) -> Self {
+        Self::Producer { partition, id: producer.0, epoch, sequence: number }
+    }
 }
 
 /// Batch that was sent.
@@ -65,15 +117,31 @@ pub(super) struct PartitionProgress {
     pub leader_epoch: Option<i32>,
     /// Target offset after the last copied record.
     pub target_end: i64,
-    /// Batch that the target may have or still get.
-    pub in_doubt: Option<SentBatch>,
+    /// Target offset at which the copy has started.
+    pub target_start: i64,
+    /// Source offsets that the target may have or still get.
+    pub in_doubt: VecDeque<Run>,
+    /// Sequence of the next batch.
+    pub sequence: Option<Sequence>,
     /// True if the target has put a batch at offsets that it had given to earlier ones.
     pub has_lost_records: bool,
+}
+
+impl PartitionProgress {
+    /// Continues at these offsets.
+    fn advance(&mut self, source: i64, target: i64) {
+        (self.next, self.target_end) = (source, target);
+        self.in_doubt.drain(..self.in_doubt.partition_point(|run| run.end() <= source));
+        if let Some(run) = self.in_doubt.front_mut().filter(|run| run.0 < source) {
+            *run = Run(source, (run.end() - source) as u32);
+        }
+    }
 }
 
 /// State after a number of entries.
 #[derive(Debug, Default)]
 pub(super) struct TopicProgress {
+    is_format_1: bool,
     pub target_topic_id: Option<String>,
     pub partitions: BTreeMap<i32, PartitionProgress>,
     /// Group, partition and offset of all commits.
@@ -88,28 +156,51 @@ impl TopicProgress {
         let invalid = |reason: &str| io::Error::new(io::ErrorKind::InvalidData, reason);
         let unknown = || invalid("an entry does not follow from the earlier ones");
         match entry {
-            Entry::Copy { format, .. } if format != FORMAT => {
+            Entry::Copy { format, .. } if format != FORMAT && format != FORMAT_1 => {
                 return Err(invalid("it needs a newer release of kr"));
             }
-            Entry::Copy { target_topic_id, .. } => self.target_topic_id = target_topic_id,
+            Entry::Copy { format, target_topic_id, .. } => {
+                (self.is_format_1, self.target_topic_id) = (format == FORMAT_1, target_topic_id)
+            }
             Entry::At { partition, source, target } => {
-                let new =
-                    || PartitionProgress { first: source, next: source, ..PartitionProgress::default() };
-                let progress = self.partitions.entry(partition).or_insert_with(new);
-                progress.in_doubt.take_if(|batch| batch.runs.first().is_none_or(|run| run.0 < source));
-                (progress.next, progress.target_end) = (source, target);
+                let new = || PartitionProgress {
+                    first: source,
+                    target_start: target,
+                    ..PartitionProgress::default()
+                };
+                self.partitions.entry(partition).or_insert_with(new).advance(source, target);
             }
             Entry::LeaderEpoch { partition, epoch } => {
                 self.partitions.get_mut(&partition).ok_or_else(unknown)?.leader_epoch = Some(epoch);
             }
-            Entry::Send { partition, batch } => {
-                self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt = Some(batch);
+            Entry::Reset { partition } => drop(self.partitions.remove(&partition)),
+            Entry::Producer { partition, id, epoch, sequence } => {
+                let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
+                progress.sequence = Some(Sequence { producer: ProducerId(id), epoch, number: sequence });
+            }
+            Entry::Queued { partition, runs } => {
+                let queued = &mut self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt;
+                // A killed run may have queued the same records.
+                let end = queued.back().map_or(0, |run| run.end());
+                let later = runs.into_iter().filter(|run| run.end() > end);
+                queued.extend(later.map(|run| Run(run.0.max(end), (run.end() - run.0.max(end)) as u32)));
+            }
+            Entry::Send { partition, batch: SentBatch { producer: id, epoch, sequence, runs } } => {
+                self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt = runs.into();
+                self.apply(Entry::Producer { partition, id, epoch, sequence }, on_copied)?;
             }
             Entry::Ack { partition, target } => {
                 let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
-                let runs = progress.in_doubt.take().ok_or_else(unknown)?.runs;
+                progress.sequence = None;
+                let runs = std::mem::take(&mut progress.in_doubt).into();
+                self.apply(Entry::Written { partition, runs, target }, on_copied)?;
+            }
+            Entry::Written { partition, runs, target } => {
+                let progress =
+                    self.partitions.get_mut(&partition).filter(|_| !runs.is_empty()).ok_or_else(unknown)?;
                 progress.has_lost_records |= target < progress.target_end;
-                (progress.next, progress.target_end) = (end_of(&runs), target + count_of(&runs) as i64);
+                progress.sequence = progress.sequence.map(|sequence| sequence.after(count_of(&runs)));
+                progress.advance(end_of(&runs), target + count_of(&runs) as i64);
                 runs.into_iter().fold(target, |target, run| {
                     on_copied(partition, run, target);
                     target + i64::from(run.1)
@@ -128,6 +219,7 @@ impl TopicProgress {
 pub(super) struct ProgressFile {
     pub state: TopicProgress,
     pub path: PathBuf,
+    pub mark: ProducerMark,
     identity: CopyIdentity,
     /// The file if it exists. It is locked.
     file: Option<LockableFile>,
@@ -151,6 +243,7 @@ impl ProgressFile {
         let mut progress = Self {
             state: TopicProgress::default(),
             path: directory.join(format!("{name}-{hash:016x}.jsonl")),
+            mark: identity.mark(),
             identity,
             file: None,
             length: u64::MAX,
@@ -174,7 +267,7 @@ impl ProgressFile {
     }
 
     /// Reads all entries again. Returns their state and their size; a last line without its end does not count.
-    pub fn replay(&self, on_copied: OnCopied<'_>) -> io::Result<(TopicProgress, u64)> {
+    fn replay(&self, on_copied: OnCopied<'_>) -> io::Result<(TopicProgress, u64)> {
         let stored: Box<dyn Read> = match self.file.as_deref() {
             Some(mut file) => Box::new(file.rewind().map(|()| file.take(self.length))?),
             None => Box::new(io::empty()),
@@ -189,15 +282,44 @@ impl ProgressFile {
         Ok((state, length))
     }
 
+    /// Reports the offsets of the copied records, without those before the last reset of their partition.
+    pub fn copied(&self, on_copied: OnCopied<'_>) -> io::Result<()> {
+        let is_current = |partition, target| {
+            self.state.partitions.get(&partition).is_some_and(|progress| target >= progress.target_start)
+        };
+        self.replay(&mut |partition, run, target| {
+            if is_current(partition, target) {
+                on_copied(partition, run, target);
+            }
+        })
+        .map(drop)
+    }
+
+    /// Returns the time of the last change in milliseconds since 1970.
+    pub fn modified_ms(&self) -> Option<i64> {
+        Some(
+            jiff::Timestamp::try_from(self.file.as_deref()?.metadata().ok()?.modified().ok()?)
+                .ok()?
+                .as_millisecond(),
+        )
+    }
+
     /// Forgets all progress, for a target topic that is new.
     pub fn restart(&mut self, target_topic_id: Option<String>) {
         (self.state, self.length, self.needs_truncation) = (TopicProgress::default(), 0, true);
         self.unwritten.clear();
+        self.record_format(target_topic_id);
+    }
+
+    fn record_format(&mut self, target_topic_id: Option<String>) {
         self.record(Entry::Copy { format: FORMAT.to_owned(), of: self.identity.clone(), target_topic_id });
     }
 
     /// Adds an entry.
     pub fn record(&mut self, entry: Entry) {
+        if std::mem::take(&mut self.state.is_format_1) {
+            self.record_format(self.state.target_topic_id.clone());
+        }
         serde_json::to_writer(&mut self.unwritten, &entry).expect("an entry has only numbers and text");
         self.unwritten.push(b'\n');
         self.state.apply(entry, &mut |_, _, _| {}).expect("the copy adds entries in their order");
@@ -238,7 +360,7 @@ impl ProgressFile {
     /// or else the end of the copied records.
     pub fn translate(&self, mut wanted: BTreeSet<(i32, i64)>) -> io::Result<BTreeMap<(i32, i64), i64>> {
         let mut found = BTreeMap::new();
-        self.replay(&mut |partition, run, target| {
+        self.copied(&mut |partition, run, target| {
             while let Some(&position) = wanted.range((partition, i64::MIN)..(partition, run.end())).next() {
                 wanted.remove(&position);
                 found.insert(position, target + (position.1.max(run.0) - run.0));
@@ -300,12 +422,25 @@ mod tests {
         let mut progress = open(directory.path()).unwrap();
         let partition = progress.state.partitions[&0].clone();
         assert_eq!(
-            (partition.next, partition.target_end, partition.in_doubt.unwrap().runs),
+            (partition.next, partition.target_end, Vec::from(partition.in_doubt)),
             (113, 12, vec![Run(120, 1)])
         );
         progress.record(Entry::Ack { partition: 0, target: 12 });
         progress.flush().unwrap();
         drop(progress);
         assert_eq!(open(directory.path()).unwrap().state.partitions[&0].next, 121);
+    }
+
+    #[test]
+    fn records_stay_in_doubt_until_they_are_written() {
+        let mut progress = started(tempfile::tempdir().unwrap().path());
+        progress.record(Entry::producer(0, progress.mark.sequence_at(12)));
+        for runs in [vec![Run(120, 5)], vec![Run(120, 7)]] {
+            progress.record(Entry::Queued { partition: 0, runs });
+        }
+        progress.record(Entry::Written { partition: 0, runs: vec![Run(120, 2)], target: 12 });
+        let partition = &progress.state.partitions[&0];
+        assert_eq!(partition.in_doubt, [Run(122, 3), Run(125, 2)]);
+        assert_eq!(partition.sequence, Some(progress.mark.sequence_at(12).after(2)));
     }
 }

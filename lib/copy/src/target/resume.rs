@@ -1,142 +1,384 @@
-//! Compares existing target topics with the progress of earlier runs, and finds out where each partition continues.
+//! Finds out where each partition continues. The progress file counts only as far as the target ends where it says.
+//! Any further records are compared with the source, so a run also continues the work of another machine.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use kr_client::admin::TopicPartition;
-use kr_client::cluster_view::Topic;
-use kr_client::{Client, Consumer, ConsumerOptions, Error, ErrorClass, OffsetRange, ReadPlan, StartAt};
-use kr_ops::error::Kind;
+use kr_client::ErrorClass;
+use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_ops::error::OpsError;
+use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{Offset, ProducerId};
+use kr_wire::ids::ProducerId;
 
 use super::ClusterCopy;
-use super::progress::{Entry, SentBatch};
-use crate::batch::count_of;
-use crate::contents::partition_of;
+use super::failures::{lost_records, older_records, other_records, unknown_gap};
+use super::progress::{Entry, PartitionProgress};
+use crate::batch::{count_of, take_first};
+use crate::compare::{Comparison, DigestList, DigestStore, Rules, Sides, read_source, read_target};
+use crate::contents::{Ranges, partition_of};
+use crate::convert::Purpose;
+use crate::losses::{is_purged, truncated};
+use crate::tally::length;
 
 impl ClusterCopy {
-    /// Settles the batches in doubt, and gives up targets that have other records than expected. The topics come with the
-    /// names of their sources.
-    pub(super) async fn resume(&mut self, mut existing: Vec<(String, Topic)>) {
-        existing.retain(|(source, _)| self.topics.contains_key(source));
-        let mut plans = Vec::new();
-        for (source, found) in &existing {
-            plans.extend(self.source.contents.topics[source].offsets.keys().map(|index| ReadPlan {
-                topic_partition: partition_of(&found.name, *index),
-                start: StartAt::Earliest,
-                to_the_end: true,
-                stop: None,
-            }));
-        }
-        let mut logs = self.client.spans_of(&plans, IsolationLevel::ReadUncommitted).await;
-        for (source, found) in existing {
-            let Some(topic) = self.topics.get_mut(&source) else { continue };
-            let (id, known) = (found.id.map(|id| id.to_string()), &topic.progress.state);
-            let is_recreated = id.is_some() && known.target_topic_id.is_some() && id != known.target_topic_id;
-            topic.is_continued = !known.partitions.is_empty() && !is_recreated;
-            match topic.is_continued {
-                true => self.source.converter.only.clear(),
-                false => topic.progress.restart(id),
-            }
-            for (index, wanted) in self.source.contents.topics[&source].offsets.clone() {
-                let (partition, target) = (partition_of(&source, index), partition_of(&found.name, index));
-                let result = match logs.remove(&target) {
-                    Some(Ok(log)) => {
-                        self.resume_partition(&partition, wanted, log.log_start.0..log.log_end.0).await
-                    }
-                    Some(Err(error)) => Err(Failure::of(target.to_string(), &error)),
-                    None => Ok(()),
-                };
-                result.err().into_iter().for_each(|failure| self.tally.fail(partition.clone(), failure));
-            }
-            if self.topics[&source].has_other_records && !self.options.appends {
-                self.drop_topic(&source, other_records(&found.name));
-            }
-        }
+    /// Returns the selected partitions whose targets existed before this run.
+    pub(super) fn existing_partitions(&self) -> Vec<TopicPartition> {
+        self.ranges().into_keys().filter(|partition| self.topics[&*partition.topic].new.is_none()).collect()
     }
 
-    /// `wanted` has the offsets to copy from the source, and `log` those in the target.
-    async fn resume_partition(
+    /// Checks that neither side has lost what earlier runs have copied, and finds where the partitions continue.
+    pub(super) async fn plan_resume(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        for partition in self.existing_partitions() {
+            if let Some(known) = self.progress(&partition)
+                && let Err(failure) = self.source.check_kept(&partition, known.next, known.leader_epoch).await
+            {
+                self.tally.fail(partition, failure);
+            }
+        }
+        let mut left = self.ranges();
+        left.retain(|_, range| !range.is_empty());
+        self.client
+            .prepare_to_produce(&left.keys().map(|partition| self.target_of(partition)).collect::<Vec<_>>());
+        self.resume(self.existing_partitions(), observer).await?;
+        let mut warnings = Vec::new();
+        for name in self.topics.keys().cloned().collect::<Vec<_>>() {
+            let starts =
+                self.source.contents.topics[&name].offsets.iter().map(|(index, range)| (*index, range.start));
+            for ((index, _), first_copy) in self.topics[&name].translate(starts.collect())? {
+                warnings.extend(self.check_start(&partition_of(&name, index), first_copy));
+            }
+        }
+        warn_each(observer, warnings);
+        Ok(())
+    }
+
+    /// Handles a target that lacks the first selected records, whose copies started at an offset. Returns a warning.
+    fn check_start(&mut self, partition: &TopicPartition, first_copy: i64) -> Option<String> {
+        let log = self.logs.get(partition).filter(|_| !self.tally.failed.contains(partition))?.clone();
+        let (known, wanted, target) =
+            (self.progress(partition)?, self.selected(partition), self.target_of(partition));
+        let is_older = wanted.start < known.first.min(wanted.end) && self.source.selection.tail.is_none();
+        if !is_older && first_copy >= log.start.min(known.target_end) {
+            return None;
+        }
+        if log.is_empty() && self.source.archive().is_some() {
+            let index = partition.partition.0;
+            self.record(partition, Entry::Reset { partition: index });
+            self.record(partition, Entry::At { partition: index, source: wanted.start, target: log.end });
+            return Some(format!(
+                "{target} has been emptied since the last restore, so it gets all records again"
+            ));
+        }
+        if is_older && log.start == 0 {
+            self.tally.fail(partition.clone(), older_records(&target));
+            return None;
+        }
+        Some(format!(
+            "{target} has deleted copied records that the source still has; to get them again, delete the topic and copy again"
+        ))
+    }
+
+    /// Returns the offsets that the targets of source partitions have now.
+    pub(super) async fn locate(
         &mut self,
-        partition: &TopicPartition,
-        wanted: Range<i64>,
-        log: Range<i64>,
-    ) -> Result<(), Failure> {
-        let (index, Some(topic)) = (partition.partition.0, self.topics.get_mut(&*partition.topic)) else {
-            return Ok(());
-        };
-        let target = partition_of(&topic.name, index);
-        let Some(known) = topic.progress.state.partitions.get(&index).cloned() else {
-            topic.has_other_records |= !log.is_empty();
-            topic.progress.record(Entry::At { partition: index, source: wanted.start, target: log.end });
-            return Ok(());
-        };
-        if known.has_lost_records || log.end < known.target_end {
-            return Err(lost_records(&target));
+        partitions: Vec<TopicPartition>,
+        isolation: IsolationLevel,
+    ) -> Ranges {
+        let specs =
+            |spec| partitions.iter().map(|partition| (self.target_of(partition), spec)).collect::<Vec<_>>();
+        let (earliest, latest, mut logs) =
+            (specs(OffsetSpec::Earliest), specs(OffsetSpec::Latest), Ranges::new());
+        if partitions.is_empty() {
+            return logs;
         }
-        if let Some(batch) = &known.in_doubt {
-            let found = find_batch(&self.client, &target, batch, known.target_end..log.end).await;
-            let found = found.map_err(|error| Failure::of(target.to_string(), &error))?;
-            found
-                .into_iter()
-                .for_each(|target| topic.progress.record(Entry::Ack { partition: index, target }));
+        let (starts, ends) =
+            tokio::join!(self.client.offsets(&earliest, isolation), self.client.offsets(&latest, isolation));
+        let mut found = [starts, ends];
+        for (partition, (target, _)) in partitions.into_iter().zip(earliest) {
+            let results =
+                found.each_mut().map(|found| found.remove(&target).expect("each partition has a result"));
+            match results.map(|result| result.map(|found| found.offset.map_or(0, |offset| offset.0))) {
+                [Ok(start), Ok(end)] => drop(logs.insert(partition, start..end.max(start))),
+                [Err(error), _] | [_, Err(error)] => {
+                    self.tally.fail(partition, Failure::of(target.to_string(), &error))
+                }
+            }
         }
-        let known = &topic.progress.state.partitions[&index];
-        self.source.check_kept(partition, known.next, known.leader_epoch).await?;
-        if log.end > known.target_end && known.next < wanted.end {
-            topic.has_other_records = true;
-            topic.progress.record(Entry::At { partition: index, source: known.next, target: log.end });
+        logs
+    }
+
+    /// Brings the progress of partitions up to the end of their targets, and gives up targets with other records.
+    pub(super) async fn resume(
+        &mut self,
+        partitions: Vec<TopicPartition>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let mut unknown = Ranges::new();
+        for (partition, log) in self.locate(partitions, IsolationLevel::ReadUncommitted).await {
+            let wanted = self.selected(&partition);
+            self.logs.insert(partition.clone(), log.clone());
+            match self.progress(&partition) {
+                Some(known) if known.has_lost_records || log.end < known.target_end => {
+                    self.tally.fail(partition.clone(), lost_records(&self.target_of(&partition)));
+                }
+                Some(known) if log.end == known.target_end || known.next >= wanted.end => {}
+                Some(known) if !log.is_empty() => {
+                    drop(unknown.insert(partition, known.target_end.max(log.start)..log.end))
+                }
+                Some(_) => self.resume_unread(&partition),
+                None if log.is_empty() => {
+                    self.continue_after_all(&partition, wanted.start);
+                    self.discovered.insert(partition);
+                }
+                None => drop(unknown.insert(partition, log)),
+            }
+        }
+        if !unknown.is_empty() {
+            self.compare_unknown(unknown, observer).await?;
+        }
+        // A run that only compares reports such records as differences.
+        let refuses = !self.options.appends && !self.options.only_compares;
+        let refused = self.topics.iter().filter(|(_, topic)| topic.has_other_records && refuses);
+        for (source, failure) in
+            refused.map(|(source, topic)| (source.clone(), other_records(&topic.name))).collect::<Vec<_>>()
+        {
+            self.drop_topic(&source, failure);
         }
         Ok(())
     }
-}
 
-/// Returns the offset of a batch in doubt, if it is among these offsets of the target.
-async fn find_batch(
-    client: &Client,
-    partition: &TopicPartition,
-    batch: &SentBatch,
-    offsets: Range<i64>,
-) -> Result<Option<i64>, Error> {
-    let options =
-        ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() };
-    let mut consumer = Consumer::new(client, options);
-    let (from, until) = (Offset(offsets.start), Some(Offset(offsets.end)));
-    consumer.assign(vec![OffsetRange { topic_partition: partition.clone(), from, until }]);
-    let sent = (Some(ProducerId(batch.producer)), batch.epoch, Some(batch.sequence));
-    let mut has_others = false;
-    loop {
-        let chunk = match consumer.next().await {
-            Ok(Some(chunk)) => chunk,
-            Err(error) if error.class() != ErrorClass::Denied => return Err(error),
-            _ => break,
-        };
-        for header in chunk.batches.iter().filter_map(|stored| Some(stored.whole()?.header)) {
-            if (header.producer_id, header.producer_epoch, header.base_sequence) == sent {
-                return Ok(Some(header.base_offset.0));
-            }
-            has_others = true;
+    /// Lets a partition continue at a source offset, and at the end of its target.
+    fn continue_after_all(&mut self, partition: &TopicPartition, source: i64) {
+        self.record(
+            partition,
+            Entry::At { partition: partition.partition.0, source, target: self.logs[partition].end },
+        );
+    }
+
+    /// Notes that the unknown records of a target come from elsewhere.
+    fn skip_other_records(&mut self, partition: &TopicPartition) {
+        self.topic_mut(partition).has_other_records = true;
+        self.continue_after_all(
+            partition,
+            self.progress(partition).map_or(self.selected(partition).start, |known| known.next),
+        );
+    }
+
+    /// Continues after records that may not be read, or were deleted since. Their number has to decide. If they are not
+    /// those in doubt, the broker rejects the next sequence number.
+    fn resume_unread(&mut self, partition: &TopicPartition) {
+        let (index, log) = (partition.partition.0, self.logs[partition].clone());
+        let PartitionProgress { mut in_doubt, target_end, next, .. } =
+            self.progress(partition).cloned().unwrap_or_default();
+        let count = length(&(target_end..log.end)) as usize;
+        let runs = take_first(&mut in_doubt, count);
+        if count_of(&runs) == count {
+            self.record(partition, Entry::Written { partition: index, runs, target: target_end });
+        } else if log.is_empty() {
+            self.continue_after_all(partition, next);
+            self.record(
+                partition,
+                Entry::producer(index, self.topics[&*partition.topic].progress.mark.sequence_at(log.end)),
+            );
+        } else {
+            self.skip_other_records(partition);
         }
     }
-    // The offsets may not be read, or their records were deleted since. Their number then has to decide.
-    Ok((!has_others && offsets.end - offsets.start >= count_of(&batch.runs) as i64).then_some(offsets.start))
-}
 
-/// Returns the failure for a target with records from elsewhere.
-pub(super) fn other_records(topic: &str) -> Failure {
-    let message = format!("did not copy to topic \"{topic}\": it has records that this copy has not written");
-    let hint = "use --append to write after them, or --as for another name; an earlier copy continues only with \
-        the same --offset, --tail and --where, and with its progress files";
-    Failure { kind: Kind::Refused, ..Failure::new("TARGET_NOT_EMPTY", topic, message).hint(hint) }
-}
+    /// Compares offsets of the targets with the sources. The keys are source partitions.
+    async fn compare_unknown(
+        &mut self,
+        unknown: Ranges,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let sources: BTreeMap<_, _> =
+            unknown.keys().map(|source| (self.target_of(source), source.clone())).collect();
+        let ranges =
+            sources.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
+        let is_own = |target: &TopicPartition, producer: Option<ProducerId>, _| {
+            self.is_own_producer(&sources[target], producer)
+        };
+        let mut store = DigestStore::new(&self.source.selection.temp_dir);
+        let read = read_target(
+            (&self.client, IsolationLevel::ReadUncommitted),
+            &ranges,
+            &is_own,
+            &mut store,
+            observer,
+        )
+        .await?;
+        let (mut targets, mut ranges) = (Sides::new(), Ranges::new());
+        for (target, list) in read {
+            let (partition, wanted) = (&sources[&target], self.selected(&sources[&target]));
+            match list {
+                Err(error) if error.class() == ErrorClass::Denied => self.resume_unread(partition),
+                Err(error) => self.tally.fail(partition.clone(), Failure::of(target.to_string(), &error)),
+                Ok(list) if list.newest_own.is_none() && self.options.appends => {
+                    self.skip_other_records(partition)
+                }
+                Ok(list) => {
+                    // A start such as `-1h` was earlier for the run that has written these records.
+                    let has_moved = list.newest_own.is_some() && self.source.selection.has_moving_start();
+                    let start = self
+                        .progress(partition)
+                        .map_or(if has_moved { 0 } else { wanted.start }, |known| known.next);
+                    ranges.insert(partition.clone(), start..wanted.end);
+                    targets.insert(partition.clone(), list);
+                }
+            }
+        }
+        let only = std::mem::take(&mut self.source.converter.only);
+        let sources = read_source(
+            self.source.read(ranges, Purpose::Compare)?,
+            &targets,
+            &mut store,
+            &mut self.tally,
+            observer,
+        )
+        .await?;
+        self.source.converter.only = only;
+        let mut gaps = Vec::new();
+        for (partition, source) in &sources {
+            let origin = self.progress(partition).map_or((0, 0), |known| (known.next, known.target_end));
+            let (sides, rules) = ([source, &targets[partition]], Rules { origin, ..self.rules(partition) });
+            let comparison = Comparison::of(&store, sides, &rules)?;
+            match self.continues(partition, sides, &comparison) {
+                Ok(true) => self.adopt(partition, sides, &comparison),
+                Ok(false) => {
+                    self.skip_other_records(partition);
+                    continue;
+                }
+                Err(failure) => {
+                    self.tally.fail(partition.clone(), *failure);
+                    continue;
+                }
+            }
+            // Without a common record, only the numbers can show that the target has all that the source has deleted.
+            if comparison.equal == 0
+                && source.start - origin.0 > self.logs[partition].end - origin.1
+                && !is_purged(partition)
+            {
+                gaps.push(unknown_gap(partition, source.start));
+            }
+        }
+        self.tally.differ(gaps, observer);
+        Ok(())
+    }
 
-/// Returns the failure for a target that ends before records that it has acknowledged.
-pub(super) fn lost_records(target: &TopicPartition) -> Failure {
-    Failure::new(
-        "TARGET_TRUNCATED",
-        target.to_string(),
-        format!("{target} has lost records that were copied to it"),
-    )
-    .hint("delete the target topic, and copy again")
+    /// Returns true if the compared records of a target are a copy of the source, and false if they come from elsewhere.
+    /// Fails if they are a copy that cannot be continued.
+    fn continues(
+        &self,
+        partition: &TopicPartition,
+        [source, target]: [&DigestList; 2],
+        comparison: &Comparison,
+    ) -> Result<bool, Box<Failure>> {
+        let (rules, lacking) = (self.rules(partition), comparison.source);
+        if target.newest_own.is_none() {
+            let is_complete =
+                !comparison.has_missing() || (lacking.between.count == 0 && self.logs[partition].start > 0);
+            return Ok(comparison.equal > 0 && is_complete && !comparison.has_extra());
+        }
+        let is_sparse = rules.is_source_compacted || rules.is_target_compacted || rules.is_filtered;
+        if lacking.between.count > 0 && !is_sparse && !self.options.only_compares {
+            return Err(Box::new(lost_records(&self.target_of(partition))));
+        }
+        if comparison.own.after.count == 0 || lacking.after.count == 0 {
+            return Ok(true);
+        }
+        let is_past = self.source.archive().is_some() || rules.has_stop;
+        if is_past && !target.has_append_time && source.newest_own < target.newest_own {
+            return Err(Box::new(older_records(&self.target_of(partition))));
+        }
+        let start = self.progress(partition).map_or(0, |known| known.next);
+        match comparison.mapping.end() {
+            _ if rules.is_source_compacted => Ok(true),
+            None if source.start > start => Ok(true),
+            end => Err(Box::new(truncated(partition, end.map_or(start, |end| end.0)))),
+        }
+    }
+
+    /// Adds the equal records to the progress, as if this run had written them.
+    fn adopt(
+        &mut self,
+        partition: &TopicPartition,
+        [source, target]: [&DigestList; 2],
+        comparison: &Comparison,
+    ) {
+        let (index, log, mapping) =
+            (partition.partition.0, self.logs[partition].clone(), &comparison.mapping);
+        let has_expired = source.start > self.progress(partition).map_or(0, |known| known.next);
+        if self.progress(partition).is_none() {
+            let (first, target) =
+                mapping.start().unwrap_or((source.start, if has_expired { log.end } else { log.start }));
+            let source = if comparison.source.before.count > 0 && comparison.has_missing() {
+                first
+            } else {
+                source.start
+            };
+            let target = if has_expired || comparison.foreign.before.count > 0 { target } else { log.start };
+            self.record(partition, Entry::At { partition: index, source, target });
+        }
+        for (run, target) in &mapping.0 {
+            self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });
+        }
+        let next = mapping.end().map_or(source.start, |end| end.0);
+        if comparison.source.after.count > 0 || (comparison.equal == 0 && has_expired) {
+            self.topic_mut(partition).has_other_records |= comparison.foreign.after.count > 0;
+            self.continue_after_all(partition, next);
+        } else if comparison.own.after.count + comparison.foreign.after.count > 0 {
+            // Nothing is left to copy. The later records stay unknown, because a newer source may have them.
+            let target = self.progress(partition).map_or(log.start, |known| known.target_end);
+            self.record(
+                partition,
+                Entry::At { partition: index, source: self.selected(partition).end, target },
+            );
+        } else {
+            self.continue_after_all(partition, next);
+        }
+        let last = target.own_end.filter(|(_, end)| *end == log.end || self.options.appends);
+        let mark = self.topics[&*partition.topic].progress.mark;
+        self.record(
+            partition,
+            Entry::producer(index, last.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence)),
+        );
+        self.record_leader_epoch(partition);
+        self.topic_mut(partition).is_continued = true;
+        self.discovered.insert(partition.clone());
+    }
+
+    /// Gives a partition another producer id if the broker has forgotten or never accepted the current one.
+    pub(super) async fn replace_unknown_producer(
+        &mut self,
+        partition: &TopicPartition,
+        is_certain: bool,
+    ) -> Result<(), OpsError> {
+        let Some(PartitionProgress { sequence: Some(sequence), target_end, .. }) =
+            self.progress(partition).cloned()
+        else {
+            return Ok(());
+        };
+        if !is_certain {
+            let known =
+                self.client.describe_producers(&BTreeSet::from([self.target_of(partition)]), None).await;
+            if !known
+                .values()
+                .flatten()
+                .any(|producers| producers.iter().all(|known| known.id != sequence.producer.0))
+            {
+                return Ok(());
+            }
+        }
+        let marked = self.topics[&*partition.topic].progress.mark.sequence_at(target_end);
+        let next = if marked == sequence { self.client.new_sequence().await? } else { marked };
+        self.record(partition, Entry::producer(partition.partition.0, next));
+        Ok(())
+    }
+
+    /// Returns the selected offsets of a source partition.
+    fn selected(&self, partition: &TopicPartition) -> Range<i64> {
+        self.source.contents.topics[&*partition.topic].offsets[&partition.partition.0].clone()
+    }
 }

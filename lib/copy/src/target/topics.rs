@@ -1,22 +1,23 @@
 //! Finds or creates the target topics of a copy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
 use kr_client::ErrorCode;
-use kr_client::admin::{AclOperation, ConfigDetail, ConfigTarget, NewTopic};
+use kr_client::admin::{AclOperation, ConfigDetail, ConfigEntry, ConfigTarget, NewTopic};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::UndoData;
 use kr_collections::CollectMap as _;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
-use kr_ops::report::Failure;
+use kr_ops::report::{Failure, failures};
 use kr_text::count::counted;
 use kr_text::shell::operand;
 use rustix::io::Errno;
 
+use super::failures::not_created;
 use super::progress::{CopyIdentity, ProgressFile};
 use super::{ClusterCopy, TOPIC_PLACEHOLDER};
 
@@ -26,6 +27,8 @@ pub(super) struct TargetTopic {
     pub name: String,
     /// Definition of the topic, if it must be created.
     pub new: Option<NewTopic>,
+    /// Number of partitions.
+    pub partitions: i32,
     /// Effective configs, as far as they are known.
     pub configs: BTreeMap<String, String>,
     /// True if it has records that this copy has not written.
@@ -36,6 +39,13 @@ pub(super) struct TargetTopic {
 }
 
 impl TargetTopic {
+    /// Returns the target offset for each partition and source offset, as [`ProgressFile::translate`] does.
+    pub fn translate(&self, wanted: BTreeSet<(i32, i64)>) -> Result<BTreeMap<(i32, i64), i64>, OpsError> {
+        self.progress
+            .translate(wanted)
+            .map_err(|error| progress_error(&self.name, &self.progress.path, error))
+    }
+
     /// Reads or writes the progress file.
     pub fn with_progress<T>(
         &mut self,
@@ -56,6 +66,7 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
         Some(Errno::MFILE) => {
             "each topic keeps one file open: raise `ulimit -n`, or copy fewer topics at once"
         }
+        None => "delete the file; the copy then compares both sides to continue",
         _ => "select another directory with --progress-dir",
     };
     OpsError::failed(format!("cannot use the progress file {}", path.display())).caused_by(error).hint(hint)
@@ -64,8 +75,7 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
 impl ClusterCopy {
     /// Finds the existing targets, and lets the cluster validate the others.
     pub(super) async fn plan_topics(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let is_same_cluster =
-            self.options.cluster.is_some() && self.source.contents.cluster_id == self.options.cluster;
+        let is_same_cluster = self.is_same_cluster();
         for (source, described) in &self.source.contents.topics {
             let name = self.options.name.replace(TOPIC_PLACEHOLDER, source);
             if is_same_cluster
@@ -89,6 +99,7 @@ impl ClusterCopy {
             let topic = TargetTopic {
                 name,
                 new: None,
+                partitions: described.partitions,
                 configs,
                 has_other_records: false,
                 is_continued: false,
@@ -102,7 +113,14 @@ impl ClusterCopy {
             return Ok(());
         }
         let (mut existing, mut missing) = (Vec::new(), Vec::new());
-        for (name, described) in self.client.describe_topics(&names).await? {
+        let targets: Vec<_> = sources.keys().cloned().map(ConfigTarget::Topic).collect();
+        // Together, these take one round trip to a distant target.
+        let (topics, configs, denied) = tokio::join!(
+            self.client.describe_topics(&names),
+            self.client.describe_all_configs(&targets, ConfigDetail::default()),
+            kr_ops::denied::topics(&self.client, &names, AclOperation::Write, "write to")
+        );
+        for (name, described) in topics? {
             let Some(source) = sources.get(&name) else { continue };
             match described {
                 Ok(topic) => existing.push((source.clone(), topic)),
@@ -113,20 +131,21 @@ impl ClusterCopy {
             }
         }
         self.plan_new(&missing, observer).await?;
-        self.plan_existing(existing, observer).await?;
-        let names: Vec<&str> = self.topics.values().map(|topic| topic.name.as_str()).collect();
-        for (name, denied) in
-            kr_ops::denied::topics(&self.client, &names, AclOperation::Write, "write to").await
-        {
-            denied
-                .err()
-                .into_iter()
-                .for_each(|error| self.drop_topic(&sources[&name], Failure::of(&name, &error)));
+        if !existing.is_empty() {
+            self.plan_existing(&existing, configs?.into_iter().collect_map(), observer);
+        }
+        for failure in failures(denied) {
+            if let Some(source) =
+                sources.get(&failure.target).filter(|source| self.topics.contains_key(*source))
+            {
+                self.drop_topic(source, failure);
+            }
         }
         Ok(())
     }
 
-    fn sources_by_target(&self) -> BTreeMap<String, String> {
+    /// Returns the names of the sources by those of their targets.
+    pub(super) fn sources_by_target(&self) -> BTreeMap<String, String> {
         self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect_map()
     }
 
@@ -197,7 +216,10 @@ impl ClusterCopy {
                         ));
                         sources.push(source.clone());
                     }
-                    Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
+                    Err(error) => {
+                        let failure = not_created(new, &error);
+                        self.drop_topic(source, failure);
+                    }
                 }
             }
         }
@@ -205,23 +227,26 @@ impl ClusterCopy {
         Ok(())
     }
 
-    async fn plan_existing(
+    fn plan_existing(
         &mut self,
-        existing: Vec<(String, Topic)>,
+        existing: &[(String, Topic)],
+        mut described: BTreeMap<ConfigTarget, Result<Vec<ConfigEntry>, kr_client::Error>>,
         observer: &mut dyn Observer,
-    ) -> Result<(), OpsError> {
-        if existing.is_empty() {
-            return Ok(());
-        }
-        let targets: Vec<_> =
-            existing.iter().map(|(_, topic)| ConfigTarget::Topic(topic.name.clone())).collect();
-        let described = self.client.describe_all_configs(&targets, ConfigDetail::default()).await?;
-        let (mut described, mut warnings) = (described.into_iter().collect_map(), Vec::new());
-        for ((source, found), target) in existing.iter().zip(&targets) {
+    ) {
+        let mut warnings = Vec::new();
+        for (source, found) in existing {
             let (name, has) = (&found.name, found.partitions.len());
             let needs = usize::try_from(self.source.contents.topics[source].partitions).unwrap_or(0);
             let Some(topic) = self.topics.get_mut(source) else { continue };
-            let entries = described.remove(target).and_then(Result::ok).unwrap_or_default();
+            let (id, known) = (found.id.map(|id| id.to_string()), &topic.progress.state);
+            let is_recreated = id.is_some() && known.target_topic_id.is_some() && id != known.target_topic_id;
+            topic.is_continued = !known.partitions.is_empty() && !is_recreated;
+            if !topic.is_continued {
+                topic.progress.restart(id);
+            }
+            topic.partitions = i32::try_from(has).unwrap_or(i32::MAX);
+            let entries =
+                described.remove(&ConfigTarget::Topic(name.clone())).and_then(Result::ok).unwrap_or_default();
             topic.configs =
                 entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map();
             let other_config =
@@ -249,8 +274,6 @@ impl ClusterCopy {
             }
         }
         warn_each(observer, warnings);
-        self.resume(existing).await;
-        Ok(())
     }
 
     /// Creates the new topics.
@@ -271,11 +294,10 @@ impl ClusterCopy {
                         .for_each(|topic| topic.progress.restart(id.clone()));
                     created.insert(name, id);
                 }
-                // A response was lost, or another client was faster. The next run examines the topic.
-                Err(error) if error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS) => {
-                    self.drop_topic(source, Failure::of(&name, &error).hint("run the command again"));
+                Err(error) => {
+                    let topic = new.iter().find(|topic| topic.name == name);
+                    topic.into_iter().for_each(|topic| self.drop_topic(source, not_created(topic, &error)));
                 }
-                Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
             }
         }
         self.add_undo(UndoData::DeleteTopics { topics: created }, observer);

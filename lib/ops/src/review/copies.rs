@@ -30,6 +30,9 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     if !losses.is_empty() || copy.topics.iter().any(|topic| topic.has_other_records) {
         step.risk = Risk::Careful;
     }
+    if copy.topics.iter().any(|topic| is_restored_in_vain(topic, copy.now_ms)) {
+        step.risk = Risk::Lossy;
+    }
     review.warn(losses);
     step.operations.extend((!copy.groups.is_empty()).then_some(Operation::GROUP_OFFSETS_SET));
     for (group, replaces) in &copy.groups {
@@ -42,12 +45,22 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
 }
 
 /// Returns a limit, or `None` if it is unknown. No limit is the largest number.
-fn limit(configs: &BTreeMap<String, String>, key: &str) -> Option<i64> {
+pub fn limit(configs: &BTreeMap<String, String>, key: &str) -> Option<i64> {
     configs.get(key)?.trim().parse().ok().map(|value: i64| if value < 0 { i64::MAX } else { value })
 }
 
 fn has_policy(configs: &BTreeMap<String, String>, policy: &str) -> Option<bool> {
     configs.get("cleanup.policy").map(|policies| policies.contains(policy))
+}
+
+/// Returns true if retention would delete records right after their restore from an archive.
+fn is_restored_in_vain(topic: &CopiedTopic, now_ms: i64) -> bool {
+    let (Some(bytes), target) = (topic.restored_bytes, &topic.target_configs) else { return false };
+    let exceeds = |key, value| limit(target, key).is_some_and(|most| value > most);
+    let keeps_times = target.get("message.timestamp.type").is_none_or(|kind| kind != "LogAppendTime");
+    let is_old =
+        keeps_times && topic.oldest_ms.is_some_and(|ms| exceeds("retention.ms", now_ms.saturating_sub(ms)));
+    has_policy(target, "delete") != Some(false) && (is_old || exceeds("retention.bytes", bytes))
 }
 
 /// Describes how the target would change, reject or delete the copied records.
@@ -84,7 +97,9 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
         {
             add("deletes records earlier than the source".to_owned(), "retention.ms", "-1");
         }
-        if let Some((own, _)) = lower("retention.bytes") {
+        let too_small =
+            limit(target, "retention.bytes").zip(topic.restored_bytes).filter(|(own, size)| own < size);
+        if let Some((own, _)) = lower("retention.bytes").or(too_small) {
             let size = human_bytes(own.unsigned_abs());
             add(format!("keeps only {size} per partition, less than the source"), "retention.bytes", "-1");
         }
@@ -134,6 +149,7 @@ mod tests {
             offsets: 1,
             has_other_records: false,
             oldest_ms: Some(8 * DAY),
+            restored_bytes: None,
             source_configs: configs(&[]),
             target_configs: configs(changed),
         };

@@ -1,0 +1,260 @@
+//! Adds up the runs of an archive, and describes what they have stored and what they lack. Does no I/O.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use kr_client::admin::TopicPartition;
+use kr_ops::report::Failure;
+use kr_records::schemas::RecordField;
+use kr_text::count::counted;
+use kr_text::local_time::show_time;
+use kr_wire::batch::Batch;
+
+use super::frame::{EndMark, Frame};
+use super::read::{Archive, SALVAGE_HINT};
+use crate::batch::Piece;
+use crate::contents::{Contents, partition_of};
+use crate::losses::{gap, is_purged, parse_gap};
+use crate::schemas::StoredSchema;
+
+/// Maximum number of partitions of a topic.
+const PARTITIONS_MAX: i32 = 1_000_000;
+
+/// Amount of stored records.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct StoredRecords {
+    pub records: usize,
+    pub bytes: usize,
+    /// Oldest timestamp at the start of a batch.
+    pub oldest_ms: Option<i64>,
+}
+
+impl StoredRecords {
+    fn and(self, other: Self) -> Self {
+        let oldest_ms = self.oldest_ms.into_iter().chain(other.oldest_ms).min();
+        Self { records: self.records + other.records, bytes: self.bytes + other.bytes, oldest_ms }
+    }
+}
+
+/// Facts about the runs so far.
+#[derive(Debug, Default)]
+pub(super) struct History {
+    runs: usize,
+    /// Position after the last end mark.
+    pub complete_length: u64,
+    /// Start of the last complete run of each topic.
+    pub completed_ms: BTreeMap<String, i64>,
+    /// Topics of the current run.
+    topics: Vec<String>,
+    pub planned_ends: BTreeMap<TopicPartition, i64>,
+    /// Failures of the last run, and the differences that the last comparison of each partition has found.
+    pub end: EndMark,
+    /// End of each gap by its start.
+    gaps: BTreeMap<(TopicPartition, i64), i64>,
+    /// Offsets and records of each frame.
+    pieces: BTreeMap<TopicPartition, Vec<(Range<i64>, StoredRecords)>>,
+    /// Subjects of the topics of the current run, and the indexes of the schemas that it has written.
+    subjects: BTreeSet<String>,
+    schemas: BTreeSet<usize>,
+}
+
+impl Archive {
+    /// Adds a frame that ends at a position, or returns the reason why it is invalid.
+    pub(super) fn add(&mut self, frame: Frame, end: u64) -> Result<(), &'static str> {
+        let history = &mut self.history;
+        match frame {
+            Frame::Contents(contents) if contents.topics.is_empty() => {
+                let gaps = contents.gaps.iter();
+                history.gaps.extend(
+                    gaps.map(|(topic, index, gap)| ((partition_of(topic, *index), gap.start), gap.end)),
+                );
+            }
+            Frame::Contents(contents) => {
+                for topic in contents.topics.values() {
+                    let is_valid = |(index, range): (&i32, &Range<i64>)| {
+                        (0..topic.partitions).contains(index) && range.start >= 0
+                    };
+                    if topic.partitions > PARTITIONS_MAX || !topic.offsets.iter().all(is_valid) {
+                        return Err("a topic has invalid or too many partitions");
+                    }
+                }
+                history.runs += 1;
+                history.topics = contents.topics.keys().cloned().collect();
+                history
+                    .planned_ends
+                    .extend(contents.ranges().into_iter().map(|(partition, range)| (partition, range.end)));
+                history.subjects = contents
+                    .topics
+                    .keys()
+                    .flat_map(|name| RecordField::BOTH.map(|field| field.subject(name)))
+                    .collect();
+                history.schemas.clear();
+                self.add_run(contents);
+            }
+            Frame::Schema(schema) => {
+                let index = self
+                    .schemas
+                    .iter()
+                    .position(|known| known.is_same(&schema))
+                    .unwrap_or(self.schemas.len());
+                history.schemas.insert(index);
+                match self.schemas.get_mut(index) {
+                    Some(known) => *known = schema,
+                    None => self.schemas.push(schema),
+                }
+            }
+            Frame::Records(piece) => self.add_records(piece)?,
+            Frame::End(EndMark { mut failures, differences }) => {
+                let gaps = failures.iter().filter_map(|failure| parse_gap(failure));
+                history.gaps.extend(gaps.map(|(partition, gap)| ((partition, gap.start), gap.end)));
+                failures.retain(|failure| parse_gap(failure).is_none());
+                history.end.differences.extend(differences);
+                history.completed_ms.extend(
+                    history.topics.drain(..).filter_map(|name| Some((name, self.contents.started_ms?))),
+                );
+                (history.end.failures, history.complete_length) = (failures, end);
+                self.retire_deleted_schemas();
+            }
+        }
+        Ok(())
+    }
+
+    fn add_records(&mut self, Piece { partition, batches, next }: Piece) -> Result<(), &'static str> {
+        let range = self.contents.range_mut(&partition).ok_or("records of an unknown partition")?;
+        if batches.first().map_or(next, |batch| batch.runs[0].0) < range.end {
+            return Err("records are repeated");
+        }
+        let stored = batches.iter().map(|batch| StoredRecords {
+            records: batch.count(),
+            bytes: batch.bytes.len(),
+            oldest_ms: Batch::parse(&batch.bytes)
+                .ok()
+                .map(|batch| batch.header.base_timestamp)
+                .filter(|ms| *ms >= 0),
+        });
+        let offsets = std::mem::replace(&mut range.end, next)..next;
+        self.history
+            .pieces
+            .entry(partition)
+            .or_default()
+            .extend(stored.reduce(StoredRecords::and).map(|stored| (offsets, stored)));
+        Ok(())
+    }
+
+    /// Takes versions out of their subjects if the last run has not found them there. Older records still need them.
+    fn retire_deleted_schemas(&mut self) {
+        let History { subjects, schemas: written, .. } = &self.history;
+        let found: BTreeSet<_> = written.iter().map(|index| self.schemas[*index].subject.clone()).collect();
+        let references = self.schemas.iter().flat_map(|stored| &stored.schema.references);
+        let referenced: BTreeSet<_> = references.map(|reference| reference.subject.clone()).collect();
+        for (index, stored) in self.schemas.iter_mut().enumerate().filter(|_| self.holes.is_empty()) {
+            let subject = &stored.subject;
+            if subjects.contains(subject)
+                && found.contains(subject)
+                && !written.contains(&index)
+                && !referenced.contains(subject)
+            {
+                *stored =
+                    StoredSchema::without_subject(stored.id, stored.guid.clone(), stored.schema.clone());
+            }
+        }
+    }
+
+    /// Adds the description of a later run. Its offsets count only once their records follow.
+    fn add_run(
+        &mut self,
+        Contents { cluster_id, selection, topics, groups, has_all_groups, started_ms, .. }: Contents,
+    ) {
+        (self.contents.has_all_groups, self.contents.started_ms) = (has_all_groups, started_ms);
+        (self.contents.cluster_id, self.contents.selection) = (cluster_id, selection);
+        for group in self.contents.groups.values_mut() {
+            let is_renewed = |name: &String, index: &i32| {
+                topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
+            };
+            group.offsets.retain(|committed| !is_renewed(&committed.topic, &committed.partition));
+        }
+        for (id, group) in groups {
+            let known = self.contents.groups.entry(id).or_default();
+            known.is_share_group = group.is_share_group;
+            known.offsets.extend(group.offsets);
+        }
+        for (name, mut topic) in topics {
+            topic.offsets.values_mut().for_each(|range| range.end = range.start);
+            if let Some(earlier) = self.contents.topics.remove(&name) {
+                topic.hidden_offsets.extend(
+                    earlier
+                        .hidden_offsets
+                        .into_iter()
+                        .filter(|(index, _)| !topic.offsets.contains_key(index)),
+                );
+                topic.offsets.extend(earlier.offsets);
+                for (index, epoch) in earlier.leader_epochs {
+                    topic.leader_epochs.entry(index).or_insert(epoch);
+                }
+                topic.oldest_timestamp =
+                    topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
+            }
+            self.contents.topics.insert(name, topic);
+        }
+        self.contents.drop_other_offsets();
+    }
+
+    /// Returns the records of the frames that have any of these offsets.
+    pub(crate) fn stored(&self, partition: &TopicPartition, wanted: &Range<i64>) -> StoredRecords {
+        let pieces = self.history.pieces.get(partition).into_iter().flatten();
+        pieces
+            .filter(|(offsets, _)| overlap(offsets, wanted))
+            .fold(StoredRecords::default(), |sum, (_, stored)| sum.and(*stored))
+    }
+
+    /// Describes the runs and the schemas in one line.
+    pub(crate) fn summary(&self) -> String {
+        let last = self.contents.started_ms.map(|ms| format!("; the last run started at {}", show_time(ms)));
+        let (runs, schemas) = (counted(self.history.runs, "run"), counted(self.schemas.len(), "schema"));
+        format!("{} has {runs} and {schemas}{}", self.name, last.unwrap_or_default())
+    }
+
+    /// Describes the parts of the file that are damaged or have no end.
+    pub(crate) fn damage(&self) -> Vec<Failure> {
+        let (name, complete) = (&self.name, self.history.complete_length);
+        let failure = |message: String| Failure::new("ARCHIVE_INCOMPLETE", name, message);
+        let hole = |(start, end): (&u64, &u64)| {
+            failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
+        };
+        let cut = (complete < self.size).then(|| match self.is_salvaged {
+            true => failure(format!("{name} is incomplete: its last run has no end")),
+            false => failure(format!("{name} is incomplete: its last run has no end, so only the earlier runs in its first {complete} bytes are used")).hint(SALVAGE_HINT),
+        });
+        self.holes.iter().map(hole).chain(cut).collect()
+    }
+
+    /// Describes the gaps in these offsets.
+    pub(super) fn gaps(&self, ranges: &BTreeMap<TopicPartition, Range<i64>>) -> Vec<Failure> {
+        let gaps = self.history.gaps.iter().map(|((partition, start), end)| (partition, *start..*end));
+        gaps.filter(|(partition, gap)| {
+            !is_purged(partition) && ranges.get(partition).is_some_and(|range| overlap(range, gap))
+        })
+        .map(|(partition, offsets)| {
+            gap(partition, &offsets).hint("the archive keeps this gap; a new archive starts without it")
+        })
+        .collect()
+    }
+
+    /// Describes what the runs could not copy of the selected contents.
+    pub(crate) fn shortcomings(&self, selected: &Contents) -> Vec<Failure> {
+        let (ranges, EndMark { failures, differences }) = (selected.ranges(), &self.history.end);
+        let has_all = selected.topics.len() == self.contents.topics.len();
+        let failures =
+            failures.iter().filter(|text| has_all || selected.topics.keys().any(|name| text.contains(name)));
+        let differences =
+            ranges.keys().filter_map(|partition| differences.get(&partition.to_string())).flatten();
+        let incomplete = |text: &String| {
+            Failure::new("ARCHIVE_INCOMPLETE", &self.name, format!("the archive is incomplete: {text}"))
+        };
+        failures.chain(differences).map(incomplete).chain(self.gaps(&ranges)).collect()
+    }
+}
+
+fn overlap(a: &Range<i64>, b: &Range<i64>) -> bool {
+    a.start.max(b.start) < a.end.min(b.end)
+}

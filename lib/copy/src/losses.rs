@@ -1,0 +1,67 @@
+//! Descriptions of the ways in which a target falls short of its source, for clusters and archives alike.
+
+use std::ops::Range;
+
+use kr_client::admin::TopicPartition;
+use kr_ops::error::Kind;
+use kr_ops::report::Failure;
+use kr_text::count::counted;
+
+use crate::contents::partition_of;
+
+const GAP_END: &str = " were deleted before they were copied";
+
+/// Failures that `--verify` counts as differences between the sides.
+pub(crate) const DIFFERENCES: [&str; 6] = [
+    "ARCHIVE_INCOMPLETE",
+    "OLDER_RECORDS",
+    "RECORDS_DELETED",
+    "SOURCE_TRUNCATED",
+    "TARGET_TRUNCATED",
+    "TOO_FEW_PARTITIONS",
+];
+
+/// Returns a difference that `--verify` has found.
+pub(crate) fn difference(target: impl Into<String>, message: impl Into<String>) -> Failure {
+    Failure { kind: Kind::Condition, ..Failure::new("NOT_VERIFIED", target, message) }
+}
+
+/// Returns the failure for offsets that the source no longer has.
+pub(crate) fn gap(partition: &TopicPartition, offsets: &Range<i64>) -> Failure {
+    let message =
+        format!("offsets {} to {} of {partition}{GAP_END}", offsets.start, offsets.end.saturating_sub(1));
+    Failure::new("RECORDS_DELETED", partition.to_string(), message)
+        .hint("the later records are copied; raise the retention of the source, or copy more often")
+}
+
+/// Parses the message of [`gap`]. Archives of release 0.4 have their gaps only in this form.
+pub(crate) fn parse_gap(message: &str) -> Option<(TopicPartition, Range<i64>)> {
+    let words: Vec<&str> = message.strip_suffix(GAP_END)?.split(' ').collect();
+    let ["offsets", first, "to", last, "of", partition] = words[..] else { return None };
+    let (topic, index) = partition.rsplit_once('-')?;
+    Some((
+        partition_of(topic, index.parse().ok()?),
+        first.parse().ok()?..last.parse::<i64>().ok()?.checked_add(1)?,
+    ))
+}
+
+/// Returns true for a topic from which Kafka Streams deletes the records that it has processed. They are no loss.
+pub(crate) fn is_purged(partition: &TopicPartition) -> bool {
+    partition.topic.ends_with("-repartition")
+}
+
+/// Returns the failure for a source that has lost records that were copied from it.
+pub(crate) fn truncated(partition: &TopicPartition, end: i64) -> Failure {
+    let message = format!("{partition} has lost records that were copied, from offset {end} on");
+    Failure::new("SOURCE_TRUNCATED", partition.to_string(), message).hint("copy the topic to a new target")
+}
+
+/// Returns the failure for offsets that an open transaction hides.
+pub(crate) fn open_transaction(partition: &TopicPartition, offsets: u64) -> Failure {
+    let message = format!(
+        "{partition} is copied only up to its open transaction, which hides up to {}",
+        counted(offsets, "record")
+    );
+    Failure::new("OPEN_TRANSACTION", partition.to_string(), message)
+        .hint("copy from the cluster again when that has ended")
+}

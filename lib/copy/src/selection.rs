@@ -1,0 +1,76 @@
+//! Options that select what a copy reads, from a cluster or an archive.
+
+use std::path::PathBuf;
+
+use kr_client::{StartAt, StopBefore};
+use kr_ops::report::Failure;
+use kr_ops::topic::partition_set::{PartitionSet, unknown_partition};
+use kr_records::filter::Filter;
+use kr_records::rate::Rate;
+use kr_wire::compression::Codec;
+use kr_wire::ids::PartitionId;
+
+use crate::contents::partition_of;
+
+/// Part of the topics to copy.
+#[derive(Debug)]
+pub struct Selection {
+    /// Position to start at in each partition.
+    pub start: StartAt,
+    /// Position to stop at, besides the current end.
+    pub stop: Option<StopBefore>,
+    /// Partitions; all if empty.
+    pub partitions: Vec<PartitionSet>,
+    /// Condition for records.
+    pub filter: Option<Filter>,
+    /// Number of the newest records of all partitions to which the copy is limited.
+    pub tail: Option<usize>,
+    /// Groups whose offsets are copied.
+    pub groups: GroupChoice,
+    /// Maximum rate of reading.
+    pub rate: Option<Rate>,
+    /// Start, filter and tail as the user has typed them.
+    pub text: String,
+    /// Configs that are neither copied nor compared. `*` matches any text.
+    pub excluded_configs: Vec<String>,
+    /// False if schemas are left out. A filter still uses them.
+    pub has_schemas: bool,
+    /// Compression of the copies, instead of that of the source.
+    pub codec: Option<Codec>,
+    /// True if the sides are compared afterwards.
+    pub verifies: bool,
+    /// Directory for the temporary file of a comparison.
+    pub temp_dir: PathBuf,
+}
+
+/// Groups whose offsets are copied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum GroupChoice {
+    /// All groups with offsets in the topics.
+    All,
+    /// These groups, which may be none.
+    Named(Vec<String>),
+}
+
+impl Selection {
+    /// Returns a failure if a topic with this number of partitions lacks a selected one.
+    pub(crate) fn missing_partition(&self, name: &str, count: i32) -> Option<Failure> {
+        let index = self.partitions.iter().find_map(|set| set.first_from(count))?;
+        Some(unknown_partition(&partition_of(name, index), usize::try_from(count).unwrap_or(0)))
+    }
+
+    /// Returns true if the partition with an index is selected.
+    pub(crate) fn has_partition(&self, index: i32) -> bool {
+        self.partitions.is_empty() || self.partitions.iter().any(|set| set.contains(PartitionId(index)))
+    }
+
+    /// Returns true if the same options can select a later start in a later run, although no records were deleted.
+    pub(crate) fn has_moving_start(&self) -> bool {
+        self.tail.is_some() || !matches!(self.start, StartAt::Earliest | StartAt::Offset(_))
+    }
+
+    /// Returns true if a config is left out.
+    pub(crate) fn excludes_config(&self, key: &str) -> bool {
+        self.excluded_configs.iter().any(|pattern| kr_text::wildcard::matches(pattern, key))
+    }
+}

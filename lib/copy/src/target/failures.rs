@@ -1,0 +1,116 @@
+//! Reasons why a target cluster does not get a topic or its records, each with a remedy.
+
+use kr_client::admin::{NewTopic, TopicPartition};
+use kr_client::{Error, ErrorCode};
+use kr_ops::error::Kind;
+use kr_ops::report::Failure;
+use kr_text::list::comma_separated;
+use kr_text::shell::{operand, option};
+
+/// Returns the failure for a target with records from elsewhere.
+pub(super) fn other_records(topic: &str) -> Failure {
+    let message = format!("did not copy to topic \"{topic}\": it has records that this copy has not written");
+    let hint = "use --as for another name, or --append to write after them, which duplicates those that the source has too; \
+                an earlier copy continues with the same --offset, --tail and --where, and with its progress files or Read on the target";
+    Failure { kind: Kind::Refused, ..Failure::new("TARGET_NOT_EMPTY", topic, message).hint(hint) }
+}
+
+/// Returns the failure for a target that lacks records that it has acknowledged.
+pub(super) fn lost_records(target: &TopicPartition) -> Failure {
+    Failure::new(
+        "TARGET_TRUNCATED",
+        target.to_string(),
+        format!("{target} has lost records that were copied to it"),
+    )
+    .hint("delete the target topic, and copy again")
+}
+
+/// Returns the failure for records that belong before those in the target.
+pub(super) fn older_records(target: &TopicPartition) -> Failure {
+    let message = format!(
+        "did not copy to {target}: it already has later records of the same source, and lacks earlier ones"
+    );
+    Failure::new("OLDER_RECORDS", target.to_string(), message)
+        .hint("restore the archives into a new topic, the oldest first")
+}
+
+/// Returns the difference for a source that has deleted all records that its target has.
+pub(super) fn unknown_gap(partition: &TopicPartition, start: i64) -> Failure {
+    let message = format!(
+        "records before offset {start} of {partition} may have been deleted before they were copied: the sides have no record in common"
+    );
+    Failure::new("RECORDS_DELETED", partition.to_string(), message)
+        .hint("keep the files of --progress-dir, or copy more often")
+}
+
+/// Returns the failure for a topic that the target does not create.
+pub(super) fn not_created(topic: &NewTopic, error: &Error) -> Failure {
+    let failure = Failure::of(&topic.name, error);
+    let named = topic.configs.keys().filter(|key| failure.message.contains(*key)).max_by_key(|key| key.len());
+    let hint = match (error.code(), named) {
+        // A response was lost, or another client was faster. The next run examines the topic.
+        (Some(ErrorCode::TOPIC_ALREADY_EXISTS), _) => "run the command again".to_owned(),
+        (Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION), Some(key)) => {
+            format!("leave it out with {}, or replace it with -C", option("--exclude-config", key))
+        }
+        (Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION), None)
+            if !topic.configs.is_empty() =>
+        {
+            format!(
+                "choose the replicas with -r, or leave configs out with --exclude-config: {}",
+                comma_separated(topic.configs.keys())
+            )
+        }
+        (Some(ErrorCode::INVALID_REPLICATION_FACTOR | ErrorCode::POLICY_VIOLATION), _) => {
+            "choose the replicas with -r".to_owned()
+        }
+        _ => return failure,
+    };
+    failure.hint(hint)
+}
+
+/// Returns the failure for the record at a source offset, which the target has not accepted.
+pub(super) fn not_written(target: &TopicPartition, offset: i64, error: &Error) -> Failure {
+    let mut failure = Failure::of(target.to_string(), error);
+    failure.message = format!("stopped at offset {offset} of the source: {}", failure.message);
+    let topic = operand(&target.topic);
+    let set = |cause: &str, configs: &str| {
+        format!("{cause}: run `kr topic config set {topic} {configs}`, then copy again")
+    };
+    let hint = match error.code() {
+        Some(ErrorCode::INVALID_TIMESTAMP) => {
+            let configs =
+                format!("message.timestamp.after.max.ms={0} message.timestamp.before.max.ms={0}", i64::MAX);
+            set("the target limits timestamps", &configs)
+                + "; before Kafka 3.6, set message.timestamp.difference.max.ms"
+        }
+        Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {
+            "raise the client property max.request.size, or compress the records with -z".to_owned()
+        }
+        Some(ErrorCode::MESSAGE_TOO_LARGE) => {
+            set("the record is larger than the target allows", "max.message.bytes=BYTES")
+        }
+        Some(ErrorCode::RECORD_LIST_TOO_LARGE) => {
+            set("the record is larger than a segment of the target", "segment.bytes=BYTES")
+        }
+        Some(ErrorCode::INVALID_RECORD | ErrorCode::CORRUPT_MESSAGE) if failure.message.contains("key") => {
+            set("a compacted topic accepts no record without a key", "cleanup.policy=delete retention.ms=-1")
+                + " and restore both configs"
+        }
+        Some(ErrorCode::UNSUPPORTED_FOR_MESSAGE_FORMAT) => {
+            set("the target has an old record format", "message.format.version=2.1")
+        }
+        Some(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE) => {
+            "choose a codec that the target accepts, such as -z gzip".to_owned()
+        }
+        Some(ErrorCode::INVALID_RECORD | ErrorCode::POLICY_VIOLATION) => {
+            format!("the target validates records; `kr topic config get {topic}` shows its configs")
+        }
+        Some(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) => {
+            "another run of this copy is writing; run the command again when it has ended".to_owned()
+        }
+        _ if failure.hint.is_some() && !matches!(error, Error::Unconfirmed(_)) => return failure,
+        _ => "the same command continues there, without a gap or a duplicate".to_owned(),
+    };
+    failure.hint(hint)
+}

@@ -1,0 +1,103 @@
+//! Plans the schemas of a copy into a cluster, and refuses topics whose keys would change.
+
+use std::collections::BTreeMap;
+
+use kr_ops::error::OpsError;
+use kr_ops::observer::Observer;
+use kr_ops::report::Failure;
+use kr_records::schemas::RecordField;
+use kr_registry::Registry;
+use kr_schema::SchemaId;
+
+use super::ClusterCopy;
+use crate::convert::Purpose;
+use crate::reader::ReadStep;
+use crate::schemas::{SchemaCopy, StrayIds, TargetSchemas, changed_keys};
+
+impl ClusterCopy {
+    /// Loads the subjects of the topics, and looks them up in the target.
+    pub(super) async fn plan_schemas(
+        &mut self,
+        registry: Option<Registry>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        if self.is_same_cluster() {
+            self.source.converter.stray_ids = None;
+        }
+        let Some(mut schemas) = self.source.schemas.take().filter(|_| !self.topics.is_empty()) else {
+            return Ok(());
+        };
+        if registry.as_ref().map(Registry::urls) == schemas.registry.as_ref().map(Registry::urls)
+            && registry.is_some()
+        {
+            return Ok(());
+        }
+        for name in self.topics.keys().cloned().collect::<Vec<_>>() {
+            // Without a registry in the target, the schemas are needed only for the warning.
+            if let (Err(error), Some(_)) = (schemas.load_topic(&name).await, &registry) {
+                self.drop_topic(&name, Failure::of_command(&error));
+            }
+        }
+        let Some(registry) = registry else {
+            let subjects: Vec<_> = self
+                .topics
+                .keys()
+                .flat_map(|name| RecordField::BOTH.map(|field| field.subject(name)))
+                .collect();
+            if schemas.stored.iter().any(|stored| subjects.contains(&stored.subject)) {
+                let message =
+                    "the target has no schema registry, so the records keep the schema ids of the source";
+                let hint = "set schema.registry.url for the target, or accept this with --no-schemas";
+                self.tally.differ([Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint)], observer);
+            } else {
+                // Records may still use subjects with other names.
+                self.source.converter.stray_ids = Some(StrayIds::for_target());
+            }
+            return Ok(());
+        };
+        let names = self.topics.iter().map(|(name, topic)| (name.as_str(), topic.name.as_str()));
+        let mut target = TargetSchemas::new(registry, names);
+        target.rewrites_keys = self.options.rewrites_keys;
+        let mut changing = BTreeMap::new();
+        for name in self.topics.keys().filter(|_| !self.options.rewrites_keys) {
+            changing
+                .insert(name.clone(), target.changing_ids(&schemas, &RecordField::Key.subject(name)).await?);
+        }
+        for (name, id) in self.find_keys(&changing).await? {
+            target.leave_out(&name);
+            self.drop_topic(&name, Failure::of_command(&changed_keys(&name, id)));
+        }
+        self.schema_changes = target.plan(&schemas).await?;
+        self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
+        Ok(())
+    }
+
+    /// Returns the topics that have a key which starts with one of their listed ids, each with that id.
+    async fn find_keys(
+        &mut self,
+        ids: &BTreeMap<String, Vec<SchemaId>>,
+    ) -> Result<BTreeMap<String, SchemaId>, OpsError> {
+        let (mut ranges, mut found) = (self.source.contents.ranges(), BTreeMap::new());
+        ranges.retain(|partition, _| ids.get(&*partition.topic).is_some_and(|ids| !ids.is_empty()));
+        let mut reader = self.source.read(ranges, Purpose::Compare)?;
+        // The copy itself reports what cannot be read, and checks each key again.
+        while let Some(step) = reader.next().await {
+            let ReadStep::Records(piece) = step else { continue };
+            let topic = &*piece.partition.topic;
+            for batch in piece.batches {
+                let batch = batch.readable(&piece.partition);
+                let open = batch.stored.open()?;
+                let frames = open.records().flatten().filter_map(|record| RecordField::Key.frame(&record));
+                let id = frames
+                    .filter(|frame| !frame.is_in_header())
+                    .map(|frame| frame.id)
+                    .find(|id| ids[topic].contains(id));
+                found.extend(id.map(|id| (topic.to_owned(), id)));
+            }
+            if found.contains_key(topic) {
+                reader.stop(&piece.partition);
+            }
+        }
+        Ok(found)
+    }
+}
