@@ -1,15 +1,20 @@
 """`kr copy` moves a secured Apache Kafka 3.9.2 with ZooKeeper to a secured KRaft cluster of the newest release.
 
-A Java consumer group reads a part of the records in the old cluster and the rest in the new one.
+A Java consumer group reads a part of the records in the old cluster and the rest in the new one. Between clusters of the newest
+release, Avro keys keep their partitions, and simultaneous runs write no duplicates.
 """
 
 import json
+import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from apache_cluster import ApacheCluster
+from cluster import KR, Cluster
 from secured_cluster import SecuredCluster
+from serializers import HOME, SOURCES
 from versions import NEWEST
-from waiting import run
+from waiting import run, until
 
 TOPIC, GROUP, PARTITIONS = "orders", "billing", 3
 
@@ -69,3 +74,56 @@ class Move(unittest.TestCase):
         after = self.consume(self.new, "--timeout-ms", "20000")
         self.assertEqual(len(before), 783)
         self.assertEqual(sorted(before + after), sorted(self.written[trimmed:]))
+
+
+class Backup(unittest.TestCase):
+    """The brokers are Apache Kafka's, and the registries those of `kr dev`. No run has the progress of another."""
+
+    @classmethod
+    def setUpClass(cls):
+        settings = {"producer.id.expiration.check.interval.ms": 1000}
+        clusters = (ApacheCluster(f"backup-{name}", NEWEST, nodes=(1,), settings=settings) for name in ("old", "new"))
+        cls.old, cls.new = map(cls.enterClassContext, clusters)
+
+    def kr(self, *words, **options):
+        return run([KR, *words], env=self.new.env | {"XDG_STATE_HOME": tempfile.mkdtemp(dir=self.new.home)}, **options)
+
+    def context(self, name, cluster):
+        """Adds a context with an empty registry, and returns a function that writes keys and returns their partitions."""
+        host = self.enterContext(Cluster(f"registry-{name}", "--schema-registry"))
+        url = host.kr_json("dev", "env", "--name", host.name)["items"][0]["variables"]["SCHEMA_REGISTRY_URL"]
+        self.kr("context", "add", name, "-b", cluster.bootstrap, "--schema-registry-url", url)
+        program = [HOME / "python/bin/python", "-W", "ignore", SOURCES / "avro_keys.py", cluster.bootstrap, url]
+        return lambda topic: json.loads(run([*program, topic, "600"]).stdout)
+
+    def test_serializer_writes_each_key_to_its_old_partition_after_a_cut_over_and_a_restore(self):
+        write, archive, topics = self.context("old", self.old), self.new.home / "backup.kra", ("users", "accounts")
+        self.old.admin("topic", "create", "unrelated", *topics, "-p", "6", "-C", "cleanup.policy=compact")
+        # This takes the first id, so an empty registry would give out other ones.
+        write("unrelated")
+        write_moved, write_restored = self.context("moved", self.new), self.context("restored", self.new)
+        for _ in range(2):
+            partitions = [write(topic) for topic in topics]
+            self.kr("copy", *topics, "--from", "old", "--to", "moved", "--verify")
+            self.kr("copy", *topics, "--from", "old", "--to-archive", archive, "--verify")
+        self.assertEqual(set(partitions[0]), set(range(6)))
+        self.assertEqual([write_moved(topic) for topic in topics], partitions)
+
+        self.new.admin("topic", "delete", *topics, "--yes")
+        self.kr("copy", "--from-archive", archive, "--to", "restored", "--verify")
+        self.assertEqual([write_restored(topic) for topic in topics], partitions)
+        stored = self.new.admin("consume", "users", "-f", "%p %k{hex}\\n").stdout.splitlines()
+        self.assertEqual(len(set(stored)), 600)
+
+    def test_simultaneous_runs_write_each_record_once_after_the_broker_has_forgotten_the_copy(self):
+        copy = ("copy", "events", "--from", self.old.bootstrap, "--to", self.new.bootstrap)
+        self.old.admin("topic", "create", "events", "-p", "1")
+        self.old.admin("produce", "events", "-J", stdin=b'{"value":"old","timestamp":1000}')
+        self.kr(*copy)
+        producers = ("topic", "producers", "events", "-o", "json")
+        until("the producer has expired", lambda: not json.loads(self.new.admin(*producers).stdout)["items"])
+        self.old.admin("produce", "events", "-z", "lz4", stdin="\n".join(map(str, range(30_000))).encode())
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda rate: self.kr(*copy, "--rate", rate, check=False), ("9000", "9000", "13000")))
+        self.kr(*copy, "--verify")
+        self.assertEqual(self.new.admin("consume", "events").stdout, self.old.admin("consume", "events").stdout)

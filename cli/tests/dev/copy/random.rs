@@ -200,6 +200,10 @@ impl Run<'_> {
             }
             child.kill().unwrap();
             child.wait().unwrap();
+            // Without its progress, a copy may move a group past records that compaction has removed from the source.
+            if !self.is_compacted && self.rng.random_bool(0.4) {
+                let _ = std::fs::remove_dir_all(self.user.home.path().join(".local/state/kr/copies"));
+            }
         }
         for cluster in ["old", "new"] {
             self.user.done(&words(&format!("dev heal --name {cluster}")));
@@ -295,7 +299,7 @@ impl Run<'_> {
         let (is_filtered, uses_archive) = (self.rng.random_bool(0.3), self.rng.random_bool(0.3));
         let filter = if is_filtered { "--where header(\"odd\")==\"1\"" } else { "" };
         let limit = if self.rng.random_bool(0.3) { "-C max.message.bytes=9000" } else { "" };
-        let target = format!("--to new -C cleanup.policy=delete {limit}");
+        let target = format!("--to new --yes -C cleanup.policy=delete {limit}");
         println!("compacted: {}, filtered: {is_filtered}, archive: {uses_archive}", self.is_compacted);
         for round in 0..2 {
             if round > 0 {
