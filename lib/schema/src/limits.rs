@@ -5,6 +5,19 @@
 /// Size of the text of one schema.
 pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 
+/// Maximum number of values in a schema and its references. Each needs about 200 bytes.
+pub(crate) const MAX_SCHEMA_VALUES: usize = 700_000;
+
+/// Returns an upper bound for the values in the text of a schema. A list or an object counts as three.
+pub(crate) fn value_count(text: &str) -> usize {
+    let weight = |byte| match byte {
+        b'[' | b'{' => 3,
+        b',' | b';' => 1,
+        _ => 0,
+    };
+    text.bytes().map(weight).sum()
+}
+
 /// Number of schemas that one schema refers to, directly or not.
 pub const MAX_IMPORTS: usize = 256;
 

@@ -8,7 +8,9 @@ use crate::error::{DataError, SchemaError};
 use crate::format::{Format, JsonStyle, Origin};
 use crate::frame::{Frame, SchemaId};
 use crate::json::JsonSchema;
-use crate::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES};
+use crate::limits::{
+    MAX_IMPORT_BYTES, MAX_IMPORTS, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES, MAX_SCHEMA_VALUES, value_count,
+};
 use crate::protobuf::ProtobufSchema;
 use crate::reference::Import;
 
@@ -49,6 +51,13 @@ impl Schema {
         }
         if imports.iter().map(|import| import.text.len()).sum::<usize>() > MAX_IMPORT_BYTES {
             return Err(too_large("the referenced schemas are larger", MAX_IMPORT_BYTES));
+        }
+        if value_count(text) + imports.iter().map(|import| value_count(&import.text)).sum::<usize>()
+            > MAX_SCHEMA_VALUES
+        {
+            return Err(SchemaError::Invalid(format!(
+                "the schema and its references have more than {MAX_SCHEMA_VALUES} values"
+            )));
         }
         Ok(Schema(match format {
             Format::Avro => Parsed::Avro(Box::new(AvroSchema::parse(text, imports)?)),

@@ -13,8 +13,11 @@ const MAX_BYTES: u64 = 64 * 1024 * 1024;
 /// Maximum size of a TOML file.
 const TOML_MAX_BYTES: u64 = 4 * 1024 * 1024;
 
-/// Maximum number of lines in a property file, and of keys and values in TOML. Each needs up to 2 KB.
-const SETTINGS_MAX: usize = 100_000;
+/// Maximum number of lines in a property file, whose keys are compared with each other.
+const PROPERTIES_MAX: usize = 20_000;
+
+/// Maximum number of keys and values in TOML. Each needs up to 2 KB.
+const TOML_VALUES_MAX: usize = 100_000;
 
 /// Number of bytes from which the encoding is detected.
 pub(crate) const SAMPLE_BYTES: usize = 64 * 1024;
@@ -48,8 +51,8 @@ pub enum NotText {
     },
     /// UTF-16 with an incomplete character.
     Utf16,
-    /// Too many settings.
-    TooLong,
+    /// More settings than this.
+    TooLong(usize),
     /// Data with NUL bytes.
     Binary,
     /// Text copied from a page in Markdown, with the fence of its code block.
@@ -66,7 +69,7 @@ impl fmt::Display for NotText {
                 write!(f, "line {line} is not UTF-8 (byte 0x{byte:02x}): save the file as UTF-8")
             }
             Self::Utf16 => f.write_str("damaged UTF-16: save the file as UTF-8"),
-            Self::TooLong => write!(f, "a file of settings is limited to {SETTINGS_MAX} lines or values"),
+            Self::TooLong(most) => write!(f, "a file of settings is limited to {most} lines or values"),
             Self::Binary => f.write_str("it contains NUL bytes, so it is not text"),
             Self::Fence { line } => {
                 write!(f, "line {line} is the ``` of a code block in Markdown: remove the lines with ```")
@@ -244,7 +247,7 @@ pub fn decode_or_latin1(bytes: Vec<u8>) -> Result<String, NotText> {
 /// # Errors
 /// The bytes are damaged UTF-16, or have too many lines.
 pub fn decode_settings(bytes: Vec<u8>) -> Result<String, NotText> {
-    limit_settings(decode_or_latin1(bytes)?, b"\n")
+    limit_settings(decode_or_latin1(bytes)?, b"\n", PROPERTIES_MAX)
 }
 
 /// Reads the text of a TOML file.
@@ -252,12 +255,12 @@ pub fn decode_settings(bytes: Vec<u8>) -> Result<String, NotText> {
 /// # Errors
 /// The file cannot be read, is not text, or has too many values.
 pub fn read_toml(path: &Path) -> io::Result<String> {
-    Ok(limit_settings(decode(read_at_most(path, TOML_MAX_BYTES)?)?, b"\n,.[{")?)
+    Ok(limit_settings(decode(read_at_most(path, TOML_MAX_BYTES)?)?, b"\n,.[{", TOML_VALUES_MAX)?)
 }
 
-fn limit_settings(text: String, separators: &[u8]) -> Result<String, NotText> {
-    let is_too_long = text.bytes().filter(|byte| separators.contains(byte)).nth(SETTINGS_MAX).is_some();
-    if is_too_long { Err(NotText::TooLong) } else { Ok(text) }
+fn limit_settings(text: String, separators: &[u8], most: usize) -> Result<String, NotText> {
+    let is_too_long = text.bytes().filter(|byte| separators.contains(byte)).nth(most).is_some();
+    if is_too_long { Err(NotText::TooLong(most)) } else { Ok(text) }
 }
 
 /// Refuses text that begins with the fence of a code block. No format that is read here begins like that.
