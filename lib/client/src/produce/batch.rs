@@ -6,9 +6,8 @@ use bytes::Bytes;
 use kr_wire::batch::{BatchBuilder, BatchError, BatchHeader, set_producer};
 use kr_wire::compression::{Codec, Limit};
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
-use super::{Ack, DeliverySender};
 use crate::admin::TopicPartition;
 use crate::error::Error;
 
@@ -62,6 +61,23 @@ pub struct BatchResult {
     pub count: usize,
     /// Offset of the first record, if the broker still knows it.
     pub result: Result<Option<Offset>, Arc<Error>>,
+}
+
+/// Position of an acknowledged record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ack {
+    /// Partition of the record.
+    pub partition: PartitionId,
+    /// Offset of the record. Unknown with [`Acks::None`], or if the broker reports a duplicate whose offset it no
+    /// longer knows.
+    pub offset: Option<Offset>,
+}
+
+/// Channel for the result of a record, with its share of the buffer.
+#[derive(Debug)]
+pub(super) struct DeliverySender {
+    pub reply: oneshot::Sender<Result<Ack, Arc<Error>>>,
+    pub _share: OwnedSemaphorePermit,
 }
 
 /// Receivers of the result of a batch.

@@ -22,8 +22,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use kr_wire::compression::Codec;
-use kr_wire::ids::{Offset, PartitionId};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::Client;
@@ -33,10 +32,11 @@ use crate::pool::ConnectionUse;
 use crate::records::NewRecord;
 use crate::routing::Route;
 
+use batch::DeliverySender;
 use partitioner::Partitioner;
 use transaction::TransactionState;
 
-pub use batch::{BatchResult, EncodedBatch, Sequence};
+pub use batch::{Ack, BatchResult, EncodedBatch, Sequence};
 pub use transaction::Transaction;
 
 /// Maximum number of records that wait for the task.
@@ -106,16 +106,6 @@ impl Default for ProducerOptions {
     }
 }
 
-/// Position of an acknowledged record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ack {
-    /// Partition of the record.
-    pub partition: PartitionId,
-    /// Offset of the record. Unknown with [`Acks::None`], or if the broker reports a duplicate whose offset it no
-    /// longer knows.
-    pub offset: Option<Offset>,
-}
-
 /// Result of one record: resolves when it is acknowledged or has finally failed. A failed record is not in the topic,
 /// unless the error is [`Error::Unconfirmed`].
 #[derive(Debug)]
@@ -149,12 +139,6 @@ struct PendingRecord {
     ticket: DeliverySender,
     /// Time at which it was passed to the producer.
     since: Instant,
-}
-
-#[derive(Debug)]
-struct DeliverySender {
-    reply: oneshot::Sender<Result<Ack, Arc<Error>>>,
-    _share: OwnedSemaphorePermit,
 }
 
 #[derive(Debug)]
