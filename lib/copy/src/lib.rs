@@ -3,13 +3,14 @@
 //! ```text
 //! cluster ─┐                                     ┌─► target::ClusterCopy, with a progress file per topic
 //!          ├─► Source ─► reader ─► convert ─► Piece
-//! archive ─┘                                     └─► archive::ArchiveCopy
+//! archive ─┘                                     └─► backup::ArchiveCopy
 //! ```
 //! A [`Source`] fixes the [`Contents`] of a copy at its start. Its records travel as batches that can be produced as they
 //! are, each with the offsets that its records have in the source. These offsets let a copy continue and translate committed
 //! offsets. `compare` finds them again from the records of both sides, for `--verify` and for a copy without its file.
 
 pub mod archive;
+pub mod backup;
 mod batch;
 mod compare;
 mod contents;

@@ -7,7 +7,7 @@ mod source;
 use std::path::PathBuf;
 
 use kr_client::ProducerOptions;
-use kr_copy::archive::ArchiveCopy;
+use kr_copy::backup::ArchiveCopy;
 use kr_copy::target::{ClusterCopy, TOPIC_PLACEHOLDER, TargetOptions};
 use kr_copy::{Source, TopicCopy};
 use kr_ops::observer::Observer;

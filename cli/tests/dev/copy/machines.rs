@@ -65,6 +65,8 @@ fn broker_that_rejects_the_producer_id_of_a_copy_gives_out_another() {
     clusters.done("dev fault add --name new --from kr --api Produce --error INVALID_PRODUCER_EPOCH --once");
     assert_eq!(clusters.item(COPY)["verified"], 8);
     clusters.forget();
+    // Like those of release 0.4, these records are recognised only by their content.
+    clusters.done("topic trim orders -c old -p 0 --to 4 --yes");
     clusters.produce("orders -c old -p 0", 10..11);
     assert_eq!(clusters.item(COPY)["records"], 1);
 }

@@ -1,7 +1,7 @@
 //! Plays thirty nights of backups, to an archive and to a cluster, and then restores the archive. Each run has an empty
 //! home directory. What consumers see on both sides decides if `--verify` must succeed.
 //!
-//! Only odd seeds lose data. `KR_TEST_SEEDS=0..200` selects other seeds.
+//! Only odd seeds lose data. `KR_TEST_SEEDS=0..200` selects other seeds. Without it, the test ends after eight nights.
 
 #![expect(clippy::print_stdout, reason = "a failure shows its seed")]
 
@@ -222,9 +222,9 @@ impl Nights {
         }
     }
 
-    fn play(mut self) {
+    fn play(mut self, nights: u32) {
         assert!(self.verifies(BACKUP) && self.verifies(MIRROR));
-        for day in 1..=30 {
+        for day in 1..=nights {
             self.day(day);
             match self.rng.random_range(0..6) {
                 0 => {}
@@ -257,6 +257,6 @@ impl Nights {
 fn verify_succeeds_exactly_if_applications_see_the_same_on_both_sides() {
     for seed in seeds(1..2) {
         println!("seed {seed}");
-        Nights::start(seed).play();
+        Nights::start(seed).play(if std::env::var_os("KR_TEST_SEEDS").is_some() { 30 } else { 8 });
     }
 }

@@ -28,7 +28,7 @@ const PAYLOAD_MAX_BYTES: usize = 300 * 1024 * 1024;
 
 /// Content of a frame.
 #[derive(Debug)]
-pub(super) enum Frame {
+pub(crate) enum Frame {
     Contents(Contents),
     Schema(StoredSchema),
     Records(Piece),
@@ -37,7 +37,7 @@ pub(super) enum Frame {
 
 /// End of a run.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct EndMark {
+pub(crate) struct EndMark {
     /// Descriptions of what the run could not copy.
     pub failures: Vec<String>,
     /// Differences that `--verify` has found in the records, by partition. They replace the earlier ones.
@@ -66,7 +66,7 @@ fn header_checksum(position: u64, fields: &[u8]) -> u32 {
 }
 
 /// Writer of frames.
-pub(super) struct FrameWriter<W> {
+pub(crate) struct FrameWriter<W> {
     pub output: W,
     /// Size of the archive so far.
     pub position: u64,

@@ -8,10 +8,8 @@ mod read;
 mod runs;
 #[cfg(test)]
 mod tests;
-mod verify;
-mod write;
 
 pub use frame::starts_like_archive;
+pub(crate) use frame::{EndMark, Frame, FrameWriter};
 pub(crate) use read::RecordFrames;
 pub use read::{Archive, is_archive};
-pub use write::ArchiveCopy;

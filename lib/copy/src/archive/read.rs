@@ -27,16 +27,16 @@ pub struct Archive {
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// True if all intact frames count, although others are damaged or their run has no end.
     pub(crate) is_salvaged: bool,
-    pub(super) history: History,
+    pub(crate) history: History,
     /// Position after the last frame that counts.
-    pub(super) length: u64,
+    pub(crate) length: u64,
     /// Size of the file.
-    pub(super) size: u64,
+    pub(crate) size: u64,
     /// Start and end of each damaged part.
     pub(super) holes: BTreeMap<u64, u64>,
     pub(super) file: File,
     /// Name of the file in messages.
-    pub(super) name: String,
+    pub(crate) name: String,
 }
 
 /// Reader of the records of an archive.
@@ -88,7 +88,7 @@ impl Archive {
         Ok(archive)
     }
 
-    pub(super) fn new(file: File, name: &str) -> Self {
+    pub(crate) fn new(file: File, name: &str) -> Self {
         let (contents, schemas, incomplete, history, holes) = Default::default();
         let (size, name) = (file.metadata().map_or(0, |metadata| metadata.len()), name.to_owned());
         Self {
@@ -106,7 +106,7 @@ impl Archive {
     }
 
     /// Reads the frames before a position, or up to a cut.
-    pub(super) async fn scan(mut self, until: u64, observer: &mut dyn Observer) -> Result<Self, OpsError> {
+    pub(crate) async fn scan(mut self, until: u64, observer: &mut dyn Observer) -> Result<Self, OpsError> {
         let mut frames = self.records()?.frames;
         while self.length < until {
             let start = self.length.max(START_BYTES as u64);

@@ -38,7 +38,7 @@ impl StoredRecords {
 
 /// Facts about the runs so far.
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(crate) struct History {
     runs: usize,
     /// Position after the last end mark.
     pub complete_length: u64,
@@ -229,7 +229,7 @@ impl Archive {
     }
 
     /// Describes the gaps in these offsets.
-    pub(super) fn gaps(&self, ranges: &BTreeMap<TopicPartition, Range<i64>>) -> Vec<Failure> {
+    pub(crate) fn gaps(&self, ranges: &BTreeMap<TopicPartition, Range<i64>>) -> Vec<Failure> {
         let gaps = self.history.gaps.iter().map(|((partition, start), end)| (partition, *start..*end));
         gaps.filter(|(partition, gap)| {
             !is_purged(partition) && ranges.get(partition).is_some_and(|range| overlap(range, gap))

@@ -98,7 +98,7 @@ pub(crate) struct Comparison {
     pub own: Unpaired,
     pub foreign: Unpaired,
     /// True if equal records lack the mark of this copy, as those of release 0.4 or of another tool do.
-    has_unmarked_copies: bool,
+    pub has_unmarked_copies: bool,
     pub(super) differences: BTreeMap<DifferenceKind, Found>,
 }
 

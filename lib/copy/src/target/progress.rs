@@ -76,6 +76,8 @@ pub(super) enum Entry {
     LeaderEpoch { partition: i32, epoch: i32 },
     /// The target has lost all copied records, so the partition starts again.
     Reset { partition: i32 },
+    /// The records before this offset are a copy of the source, although they lack its mark.
+    Adopted { partition: i32, target: i64 },
     /// The next batch has this producer id, epoch and sequence number.
     Producer { partition: i32, id: i64, epoch: i16, sequence: i32 },
     /// Records are about to be sent.
@@ -119,6 +121,8 @@ pub(super) struct PartitionProgress {
     pub target_end: i64,
     /// Target offset at which the copy has started.
     pub target_start: i64,
+    /// Target offset before which all records count as copies.
+    pub adopted_end: i64,
     /// Source offsets that the target may have or still get.
     pub in_doubt: VecDeque<Run>,
     /// Sequence of the next batch.
@@ -172,6 +176,9 @@ impl TopicProgress {
             }
             Entry::LeaderEpoch { partition, epoch } => {
                 self.partitions.get_mut(&partition).ok_or_else(unknown)?.leader_epoch = Some(epoch);
+            }
+            Entry::Adopted { partition, target } => {
+                self.partitions.get_mut(&partition).ok_or_else(unknown)?.adopted_end = target;
             }
             Entry::Reset { partition } => drop(self.partitions.remove(&partition)),
             Entry::Producer { partition, id, epoch, sequence } => {

@@ -125,7 +125,7 @@ impl ClusterCopy {
                 }
                 Some(known) if log.end == known.target_end || known.next >= wanted.end => {}
                 Some(known) if !log.is_empty() => {
-                    drop(unknown.insert(partition, known.target_end.max(log.start)..log.end))
+                    unknown.insert(partition, known.target_end.max(log.start)..log.end);
                 }
                 Some(_) => self.resume_unread(&partition),
                 None if log.is_empty() => {
@@ -320,6 +320,9 @@ impl ClusterCopy {
             };
             let target = if has_expired || comparison.foreign.before.count > 0 { target } else { log.start };
             self.record(partition, Entry::At { partition: index, source, target });
+            if let Some((_, target)) = mapping.end().filter(|_| comparison.has_unmarked_copies) {
+                self.record(partition, Entry::Adopted { partition: index, target });
+            }
         }
         for (run, target) in &mapping.0 {
             self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });

@@ -89,6 +89,7 @@ impl ClusterCopy {
         let is_own = |target: &TopicPartition, producer: Option<ProducerId>, offset| {
             let source = &sources[target];
             self.is_own_producer(source, producer)
+                || self.progress(source).is_some_and(|known| offset < known.adopted_end)
                 || noted.get(source).is_some_and(|noted| noted.has_target(offset))
         };
         let read =

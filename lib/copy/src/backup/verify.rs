@@ -8,9 +8,8 @@ use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
 
-use super::frame::{EndMark, Frame, FrameWriter};
-use super::read::Archive;
-use super::write::ArchiveCopy;
+use super::ArchiveCopy;
+use crate::archive::{Archive, EndMark, Frame, FrameWriter};
 use crate::compare::{Comparison, DigestStore, Rules, Sides, read_source};
 use crate::contents::{Contents, Ranges, partition_of};
 use crate::convert::Converter;

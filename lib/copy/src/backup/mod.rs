@@ -1,5 +1,7 @@
 //! Copies a cluster's topics into an archive. An existing file is continued after its last complete frame.
 
+mod verify;
+
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -9,8 +11,7 @@ use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::{Failure, Report};
 
-use super::frame::{EndMark, Frame, FrameWriter};
-use super::read::Archive;
+use crate::archive::{Archive, EndMark, Frame, FrameWriter};
 use crate::contents::{Contents, Ranges};
 use crate::convert::Purpose;
 use crate::reader::ReadStep;
@@ -20,15 +21,15 @@ use crate::tally::{Tally, TopicCopy};
 
 /// Planned copy into an archive.
 pub struct ArchiveCopy {
-    pub(super) source: Source,
+    source: Source,
     /// Path of the archive; `None` for a stream.
-    pub(super) path: Option<PathBuf>,
+    path: Option<PathBuf>,
     /// Archive of earlier runs, whose file is locked.
-    pub(super) earlier: Option<Archive>,
+    earlier: Option<Archive>,
     ranges: Ranges,
-    pub(super) tally: Tally,
+    tally: Tally,
     /// File that this run has written. A new one stays locked through it.
-    pub(super) written: Option<File>,
+    written: Option<File>,
 }
 
 impl ArchiveCopy {
