@@ -65,6 +65,7 @@ class ApacheCluster:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix=f"kr-{name}-"))
         self.tools = KafkaTools(version, self.home)
         self.nodes = {}
+        self.cluster_id = CLUSTER_ID
         self._jvm_options = []
         self._settings = [f"{name}={value}" for name, value in (settings or {}).items()]
         # Position in each node's log file at which its current process started.
@@ -178,7 +179,7 @@ class ApacheCluster:
         return path.read_bytes()[begin:].decode(errors="replace") if path.exists() else ""
 
     def _format(self, properties):
-        words = ["format", "-t", CLUSTER_ID, "-c", properties]
+        words = ["format", "-t", self.cluster_id, "-c", properties]
         if self.secure:
             for user, password in (ADMIN, GUEST):
                 words += ["--add-scram", f"SCRAM-SHA-512=[name={user},password={password}]"]

@@ -82,7 +82,8 @@ class Backup(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         settings = {"producer.id.expiration.check.interval.ms": 1000}
-        clusters = (ApacheCluster(f"backup-{name}", NEWEST, nodes=(1,), settings=settings) for name in ("old", "new"))
+        clusters = [ApacheCluster(f"backup-{name}", NEWEST, nodes=(1,), settings=settings) for name in ("old", "new")]
+        clusters[1].cluster_id = "S3ItSW50ZXJvcC1PdGhlcg"
         cls.old, cls.new = map(cls.enterClassContext, clusters)
 
     def kr(self, *words, **options):
