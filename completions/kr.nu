@@ -4111,6 +4111,10 @@ module completions {
     topic: string             # Topic with the dead letters
   ]
 
+  def "nu-complete kr copy compression" [] {
+    [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
   def "nu-complete kr copy output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4128,6 +4132,11 @@ module completions {
     --replication-factor(-r): string # Replicas per partition of new topics [default: as in the source, at most one per broker]
     --config-entry(-C): string # Give new topics this config instead of the source's; may be repeated
     --append                  # Also copy to topics that have other records
+    --compression(-z): string@"nu-complete kr copy compression" # Compress the copies with this codec [default: as in the source]
+    --rewrite-keys            # Allow other schema ids in keys, although producers then choose other partitions
+    --salvage                 # Restore the intact part of a damaged or incomplete archive
+    --exclude: string         # Leave out these topics; * matches any text; may be repeated
+    --exclude-config: string  # Neither copy nor compare these configs; * matches any text; may be repeated
     --partition(-p): string   # Only copy these partitions, such as 0,2,4-7; may be repeated
     --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
@@ -4137,9 +4146,10 @@ module completions {
     --all-groups              # Copy the offsets of all groups, also within one cluster
     --no-groups               # Copy no offsets of groups
     --no-schemas              # Copy no schemas, and leave the schema ids in the records as they are
-    --verify                  # Compare all records of both sides afterwards; with --dry-run, only compare
+    --list                    # Check the archive and list its topics, without a cluster
+    --verify                  # Compare records, offsets, configs and schemas of both sides afterwards; with --dry-run, only compare
     --rate: string            # Maximum rate of reading per second: 100 for records, 1MiB for bytes
-    --progress-dir: path      # Directory of the files with which a copy to a cluster continues [default: ~/.local/state/kr/copies]
+    --progress-dir: path      # Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr copy output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
