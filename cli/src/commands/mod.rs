@@ -15,6 +15,7 @@ pub mod decode;
 pub mod dev;
 pub mod diff;
 pub mod doctor;
+mod explain;
 pub mod export;
 pub mod feature;
 pub mod group;
@@ -159,16 +160,22 @@ pub enum Command {
     /// Print a summary of the health of the cluster
     ///
     /// Shows the data of the first page of `kr tui`: alarms, the quorum, brokers and unhealthy partitions.
-    /// If a group is rebalancing, it is watched for up to 8 seconds. Alarms do not change the exit code;
-    /// for a check that can fail, use `kr doctor`.
-    #[command(after_help = pulse::EXAMPLES)]
-    Pulse,
+    /// Groups that are behind or rebalancing are watched for 6 to 30 seconds. Alarms do not change the exit
+    /// code; for a check that can fail, use `kr doctor`. With --listen, it keeps polling and serves metrics.
+    Pulse(pulse::PulseArgs),
     /// Find problems in the cluster and suggest fixes
     ///
-    /// Changes nothing, and exits with 3 if a finding reaches the severity of --fail-on. Checks whose data
-    /// cannot be read are listed as skipped, with the missing permission, and the command fails. If a group
-    /// is rebalancing, it is watched for up to 8 seconds. For connection problems, use `kr context doctor`.
+    /// Names each cause once, then risky settings. Exits with 3 if a finding reaches the severity of
+    /// --fail-on. Checks whose data cannot be read are listed as skipped, and the command fails. Groups that
+    /// are behind or rebalancing are watched for 6 to 30 seconds. For connection problems, use
+    /// `kr context doctor`.
     Doctor(doctor::DoctorArgs),
+    /// Explain the problems of a partition, topic, group or broker
+    ///
+    /// Shows each cause that concerns it, with evidence, effects and the next step, and exits with 3 if one
+    /// is an alarm. For measurements of single replicas and members, use `kr partition explain` and
+    /// `kr group explain`.
+    Explain(explain::ExplainArgs),
     /// Print cluster events as they happen
     ///
     /// Prints the events of `kr tui` as lines, such as leader elections, ISR changes and fenced brokers. It
@@ -413,6 +420,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
                 Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
                 // The time of a copy depends on its size, so the timeout applies to each step.
                 Command::Copy(_) => true,
+                Command::Pulse(args) => args.serves(),
                 Command::Topic(TopicOrRecordsCommand::Topic(command)) => command.waits(),
                 _ => false,
             };
@@ -485,7 +493,8 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Copy(args) => Box::pin(copy::run(&args, context)).await,
         Command::Export(args) => Box::pin(export::run(&args, context)).await,
         Command::Apply(args) => Box::pin(apply::run(&args, context)).await,
-        Command::Pulse => Box::pin(pulse::run(context)).await,
+        Command::Pulse(args) => Box::pin(pulse::run(&args, context)).await,
+        Command::Explain(args) => Box::pin(explain::run(&args, context)).await,
         Command::Doctor(args) => Box::pin(doctor::run(&args, context)).await,
         Command::Watch(args) => Box::pin(watch::run(&args, context)).await,
         Command::Migrate(command) => Box::pin(migrate::run(*command, dev::up_seeded, context)).await,

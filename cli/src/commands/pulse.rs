@@ -2,43 +2,50 @@
 //! if the metadata log is readable.
 
 mod metrics;
+mod once;
+mod serve;
 
-use kr_collections::OrderBy as _;
-use kr_monitor::cluster_update::ClusterUpdate;
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_client::health::{FaultTolerance, StuckRebalance};
-use kr_monitor::alarms::alarms;
+use kr_collections::OrderBy as _;
+use kr_health::{Cause, CauseKind, FaultTolerance};
+use kr_monitor::explain;
 use kr_monitor::format::line;
-use kr_monitor::poller::PollerCommand;
-use kr_monitor::poller::displayed::DisplayedContent;
-use kr_monitor::poller::{self, PollOptions, diagnosis};
-use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::{Observation, ObservedValue, Search, Source, Time, UnknownReason};
+use kr_monitor::poller::PollOptions;
+use kr_monitor::snapshot::{Source, Time, UnknownReason};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
-use kr_monitor::why;
 use kr_text::list::comma_separated;
 use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{NodeId, PartitionId};
-use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout};
 
 use crate::commands::prelude::*;
+use crate::rows::cause::{self, CauseRow};
 
-/// Examples in the help text.
-pub const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
-  kr pulse -o json
-  kr pulse -o prometheus";
+  kr pulse -o prometheus
+  kr pulse --listen 9308";
 
-/// Time to wait for the metadata log and missing configs after everything else has arrived.
-const GRACE: Duration = Duration::from_millis(500);
+/// Arguments of `kr pulse`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct PulseArgs {
+    /// Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
+    #[arg(long, value_name = "[HOST:]PORT", value_parser = serve::parse_address)]
+    listen: Option<String>,
+}
+
+impl PulseArgs {
+    /// Returns true if the command runs until it is interrupted.
+    pub fn serves(&self) -> bool {
+        self.listen.is_some()
+    }
+}
+
 /// Maximum number of listed partitions and events.
 const LISTED_MAX: usize = 20;
 
@@ -48,6 +55,8 @@ struct Pulse {
     cluster_id: Option<String>,
     /// Current problems, worst first.
     alarms: Vec<String>,
+    /// Causes of the alarms, and of what may become one.
+    causes: Vec<CauseRow>,
     /// Reasons why alarms may be missing: missing permissions, or nodes that do not answer.
     unchecked: Vec<String>,
     /// Transactions that hang or may hang, and stuck rebalances, 20 at most.
@@ -137,108 +146,37 @@ struct EventLine {
 
 published!(Pulse, "pulse");
 
-/// Time to continue after a failure: the poller retries, and lasting failures should not block the output.
-const SECOND_TRY: Duration = Duration::from_secs(3);
-
 /// Runs `kr pulse`.
-pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let options = PollOptions::new(context.client_options()?);
+    if options.client.controllers {
+        return Err(CliError::usage("controllers report no topics or groups")
+            .hint("connect to a broker, or check the quorum with `kr doctor`"));
+    }
+    if let Some(address) = &args.listen {
+        return serve::run(address, PollOptions { adviser: context.adviser(), ..options }, context).await;
+    }
     // This returns an error if the cluster is unavailable. The poller would retry forever.
     let client = context.client().await?;
-    let time_limit = client.options().timeout;
-    let mut cluster = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
-    search(&client, &mut cluster).await;
-    let report = Report::of(vec![Pulse::of(&cluster)]);
+    let cluster = once::read(&client, options).await?;
+    let report = Report::of(vec![Pulse {
+        events: events(&cluster),
+        worst: worst_partitions(&cluster),
+        ..Pulse::of(&cluster)
+    }]);
     context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))
 }
 
-/// Adds the results of the searches that the screen repeats, for all partitions at once.
-async fn search(client: &Client, cluster: &mut ClusterState) {
-    let ids = cluster.brokers().iter().map(|broker| broker.id);
-    let silent: BTreeSet<NodeId> =
-        ids.filter(|id| !cluster.pulses.contains_key(id) || cluster.is_silent(*id)).collect();
-    let topics: Vec<_> = cluster.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
-    let wait = client.patience(StuckRebalance::AFTER * 2);
-    let (hidden, transactions, rebalances) = tokio::join!(
-        diagnosis::hidden(client),
-        timeout(wait, diagnosis::transactions(client, &topics, &silent)),
-        timeout(wait, diagnosis::rebalances(client, cluster.brokers(), &silent)),
-    );
-    let late = || Some(UnknownReason::Unreachable("the search did not end in time".into()));
-    cluster.diagnosis.transactions = Search { found: Vec::new(), gap: late() };
-    cluster.diagnosis.rebalances = Search { found: Vec::new(), gap: late() };
-    [Ok(hidden), transactions, rebalances].into_iter().flatten().for_each(|seen| cluster.observe(seen));
-}
-
-/// Polls until all data of the first page is available.
-async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Result<ClusterState, CliError> {
-    let (sender, mut messages) = mpsc::channel(256);
-    let (wants, intents) = mpsc::unbounded_channel();
-    // Sending cannot fail, because the poller runs until this function ends.
-    let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
-    let poller = tokio::spawn(poller::run(options, intents, sender));
-    let mut cluster = ClusterState::default();
-    let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
-    let end = Instant::now() + time_limit;
-    let mut grace: Option<Instant> = None;
-    while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
-        let until = grace.map_or(end, |grace| grace.min(end));
-        match tokio::time::timeout_at(until, messages.recv()).await {
-            Ok(Some(ClusterUpdate::Observed(seen))) => {
-                has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
-                cluster.observe(seen);
-                cluster.settle();
-            }
-            Ok(Some(ClusterUpdate::Events(events))) => cluster.apply_events(events),
-            Ok(Some(ClusterUpdate::Failed(failed))) => {
-                let error = failed.error.to_string();
-                if failed.purpose == Purpose::Quorum {
-                    quorum_failure = Some(error.clone());
-                }
-                failure = Some(error);
-                grace.get_or_insert(Instant::now() + SECOND_TRY);
-            }
-            Ok(Some(_)) => {}
-            Ok(None) | Err(_) => break,
-        }
-        if is_complete(&cluster) {
-            let last = Instant::now() + GRACE;
-            grace = Some(grace.map_or(last, |grace| grace.min(last)));
-        }
-    }
-    poller.abort();
-    // Set the current time, on which alarms depend.
-    cluster.tick(Time(jiff::Timestamp::now().as_millisecond()));
-    // If the controller or a broker does not respond, show the other data.
-    if has_metadata(&cluster) {
-        if cluster.quorum.is_none() {
-            let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
-            let gap = UnknownReason::Failed(why.into());
-            cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
-        }
-        return Ok(cluster);
-    }
-    let why = failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
-    Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
-}
-
-fn is_complete(cluster: &ClusterState) -> bool {
-    let has_pulses =
-        cluster.brokers().iter().all(|broker| broker.is_fenced || cluster.pulses.contains_key(&broker.id));
-    has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses
-}
-
-fn has_metadata(state: &ClusterState) -> bool {
-    state.cluster.is_some() && state.topics_as_of.is_some()
-}
-
 impl Pulse {
+    /// Returns everything except the lists of partitions and events, which metrics do not need.
     fn of(state: &ClusterState) -> Self {
         let counts = state.counts;
         let quorum = state.known_quorum();
         let moving = state.moving.as_ref().and_then(|seen| seen.value.as_ref().ok());
-        let margin = why::margin(state);
+        let margin = explain::margin(state);
         Self {
-            alarms: alarms(state).into_iter().map(|alarm| alarm.text).collect(),
+            alarms: state.alarms().iter().map(Cause::summary).collect(),
+            causes: state.causes().iter().map(CauseRow::from).collect(),
             unchecked: unchecked(state),
             findings: findings(state),
             cluster_id: state.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
@@ -258,8 +196,8 @@ impl Pulse {
                 .iter()
                 .map(|broker| row_of(state, broker.id, broker.is_fenced))
                 .collect(),
-            worst: worst_partitions(state),
-            events: events(state),
+            worst: Vec::new(),
+            events: Vec::new(),
             quorum_gap: match state.quorum.as_ref().map(|seen| &seen.value) {
                 Some(Err(gap)) => Some(gap.to_string()),
                 _ => None,
@@ -270,7 +208,7 @@ impl Pulse {
 }
 
 fn unchecked(cluster: &ClusterState) -> Vec<String> {
-    let mut gaps = cluster.diagnosis.gaps();
+    let mut gaps = cluster.gaps();
     if let Some(Err(gap @ UnknownReason::Denied(_))) = cluster.quorum.as_ref().map(|seen| &seen.value) {
         gaps.push(format!("the quorum is unknown: {gap}"));
     }
@@ -288,7 +226,12 @@ fn findings(cluster: &ClusterState) -> Vec<PulseFinding> {
         finding: format!("{}; {}", found.describe(), found.effect()),
         next: found.next(),
     });
-    let rebalances = cluster.diagnosis.rebalances.found.iter().map(|stuck| PulseFinding {
+    let groups = cluster
+        .causes()
+        .iter()
+        .filter(|cause| cause.kind == CauseKind::StuckRebalance)
+        .flat_map(|cause| &cause.scope.groups);
+    let rebalances = groups.filter_map(|id| cluster.stuck_rebalance(id)).map(|stuck| PulseFinding {
         target: format!("group {}", stuck.group),
         finding: format!("the rebalance is stuck in {}: {}", stuck.state, stuck.describe()),
         next: stuck.next(),
@@ -378,12 +321,9 @@ impl Item for Pulse {
     fn write(items: &[Self], page: &mut Page) {
         for pulse in items {
             pulse.write_facts(page);
-            if !pulse.findings.is_empty() || !pulse.unchecked.is_empty() {
+            cause::write_first(&pulse.causes, page);
+            if !pulse.unchecked.is_empty() {
                 page.gap();
-            }
-            for found in &pulse.findings {
-                page.line(&format!("{}: {}", found.target, found.finding));
-                page.line(&format!("  -> {}", found.next));
             }
             for gap in &pulse.unchecked {
                 page.line(&format!("not checked: {gap}"));
@@ -427,6 +367,9 @@ impl Pulse {
         let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
             (true, true) => "none".to_owned(),
             (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
+            (false, _) if self.alarms.len() > 3 => {
+                format!("{}; and {} more", self.alarms[0], self.alarms.len() - 1)
+            }
             (false, _) => self.alarms.join("; "),
         };
         page.fields([

@@ -277,15 +277,15 @@ impl Watch<'_> {
                 }
             }
             ClusterUpdate::Unrecorded(_, UnrecordedObservation::Advice(advice)) => self.advice = advice,
-            ClusterUpdate::Failed(failure) if failure.is_total => {
-                // The text of an error changes with the order in which the brokers were asked.
-                if self.last_problem.as_ref() != Some(&self.advice) {
-                    let problem =
-                        if self.advice.is_login { "cannot log in" } else { "no answer from the cluster" };
-                    context.note(&format!("{problem}: {}", escape(&failure.error)));
-                    self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
-                    self.last_problem = Some(self.advice.clone());
-                }
+            // The text of an error changes with the order in which the brokers were asked.
+            ClusterUpdate::Failed(failure)
+                if failure.is_total && self.last_problem.as_ref() != Some(&self.advice) =>
+            {
+                let problem =
+                    if self.advice.is_login { "cannot log in" } else { "no answer from the cluster" };
+                context.note(&format!("{problem}: {}", escape(&failure.error)));
+                self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
+                self.last_problem = Some(self.advice.clone());
             }
             // Other observations may consist of failures.
             ClusterUpdate::Observed(Observation::Cluster(_)) if self.last_problem.take().is_some() => {

@@ -52,7 +52,7 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
         Kind::Errors => texts(ErrorCode::all().map(ErrorCode::name)),
         Kind::ChaosFaults => texts(ChaosKind::of_cluster().map(ChaosKind::name)),
         Kind::ClientFindings => texts(FindingKind::ALL.map(FindingKind::name)),
-        Kind::DoctorChecks => texts(kr_ops::doctor::checks().map(|check| check.id)),
+        Kind::DoctorChecks => texts(kr_health::checks::checks().map(|check| check.id)),
         Kind::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),
         Kind::MigrationPhases => texts(Phase::ALL.map(Phase::name)),
         Kind::Contexts => contexts(typed).unwrap_or_default(),

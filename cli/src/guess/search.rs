@@ -74,7 +74,7 @@ fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String
         Some(Rewritten::Line(renamed)) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
         _ => root.find_subcommand(&target[0]),
     };
-    // In `kr use dev` and `kr explain t`, the second word is a name.
+    // In `kr use dev` and `kr describe t`, the second word is a name.
     let is_general = SYNONYMS.concat().contains(&verb) || named_below(root, verb).is_empty();
     let noun = noun.filter(|noun| target[0].len() > 1 && (is_general || !named_below(noun, verb).is_empty()));
     let rest = [&target[1..], rest].concat();

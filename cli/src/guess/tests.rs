@@ -51,7 +51,6 @@ use dev => context use dev
 topics --describe -b a:1 => partition list -b a:1
 consumer-groups --list --state => group list
 offsets t => offset list t
-explain t => did you mean `kr group explain t` or `kr partition explain t`?
 reset offsets g => offset reset g --to <POSITION>
 topic help => topic --help
 version => --version

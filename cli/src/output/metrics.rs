@@ -10,6 +10,14 @@ use kr_text::escape::is_unsafe;
 /// Commands that print metrics.
 pub(crate) const COMMANDS: [&str; 3] = ["pulse", "group lag", "doctor"];
 
+/// Name and description of `kr_group_lag_records`.
+pub(crate) const LAG_RECORDS: (&str, &str) =
+    ("records", "Unread records in the partitions whose lag is known.");
+/// Name and description of `kr_group_lag_unknown_partitions`.
+pub(crate) const LAG_UNKNOWN: (&str, &str) = ("unknown_partitions", "Partitions whose lag is unknown.");
+/// Name and description of `kr_group_lag_seconds`.
+pub(crate) const LAG_SECONDS: (&str, &str) = ("seconds", "Age of the oldest unread record.");
+
 /// Labels of a sample, as names and values.
 pub type Labels<'a> = &'a [(&'static str, &'a dyn Display)];
 

@@ -1,6 +1,7 @@
 //! Rows and tables that several commands print.
 
 pub mod acl;
+pub mod cause;
 pub mod feature_range;
 pub mod journal;
 pub mod lag;

@@ -5,6 +5,7 @@ mod cluster_file;
 mod container;
 mod copy;
 mod denials;
+mod diagnosis;
 mod documents;
 mod fault_rules;
 mod faults;

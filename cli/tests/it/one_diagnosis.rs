@@ -5,18 +5,18 @@ use std::sync::Arc;
 
 use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::{Finding, MinIsr};
 use kr_client::options::Address;
+use kr_health::Facts;
+use kr_health::checks::checks;
+use kr_health::nodes::Setting;
+use kr_health::partition::{PartitionEvidence, ReplicaObservations, ReplicaRow, State};
+use kr_health::{MinIsr, PartitionFinding};
+use kr_monitor::explain;
 use kr_monitor::snapshot::{
     self, Observation, ObservedValue, Source, Time, TopicColumns, TopicConfig, Topics,
 };
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
-use kr_monitor::why;
-use kr_ops::doctor::checks;
-use kr_ops::doctor::evidence::{Evidence, Setting};
-use kr_ops::partition::observe::ReplicaRow;
-use kr_ops::partition::reasons::{Facts, ReplicaObservations, State};
 use kr_wire::ids::{NodeId, PartitionId};
 
 const REPLICAS: [i32; 4] = [1, 2, 3, 4];
@@ -39,8 +39,8 @@ fn nodes(ids: &[i32]) -> Vec<NodeId> {
     ids.iter().copied().map(NodeId).collect()
 }
 
-fn words(findings: &[Finding]) -> Vec<String> {
-    findings.iter().map(Finding::describe).collect()
+fn words(findings: &[PartitionFinding]) -> Vec<String> {
+    findings.iter().map(PartitionFinding::describe).collect()
 }
 
 impl Scenario {
@@ -67,11 +67,11 @@ impl Scenario {
             };
             ReplicaObservations { now, ..ReplicaObservations::default() }
         };
-        let facts = Facts {
+        let facts = PartitionEvidence {
             replicas: REPLICAS.map(replica).into(),
             min_isr: Some(MinIsr { configured: 2, is_capped: true }),
             adding: nodes(self.adding),
-            ..Facts::default()
+            ..PartitionEvidence::default()
         };
         let state = match facts.state() {
             State::Leaderless => "offline",
@@ -103,13 +103,13 @@ impl Scenario {
             Reassignment { replicas: nodes(&REPLICAS), adding: nodes(self.adding), removing: Vec::new() };
         let min_isr = Setting { value: "2".to_owned(), is_own: false };
         let settings = BTreeMap::from([("min.insync.replicas".to_owned(), min_isr)]);
-        let evidence = Evidence {
+        let evidence = Facts {
             brokers: self.brokers().map(broker).collect(),
             topics: vec![topic.clone()],
             topic_configs: BTreeMap::from([("orders".to_owned(), settings)]),
             caps_min_isr: true,
             under_way: Some(BTreeMap::from([(Self::topic_partition(), moving)])),
-            ..Evidence::default()
+            ..Facts::default()
         };
         let finds =
             |id: &str| checks().any(|check| check.id == id && !(check.rule.judge)(&evidence).is_empty());
@@ -166,7 +166,7 @@ impl Scenario {
             Some(Health::UnderReplicated) => "under-replicated",
             _ => "well",
         };
-        (state, words(&why::findings(&cluster_state, &Self::topic_partition())))
+        (state, words(&explain::findings(&cluster_state, &Self::topic_partition())))
     }
 }
 

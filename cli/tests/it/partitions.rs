@@ -81,8 +81,9 @@ fn explain_names_the_lagging_broker() {
     assert_eq!(items.as_array().unwrap().len(), 1, "{}", ran.page());
     assert_eq!(items[0]["state"], "under-replicated");
     assert_eq!(items[0]["replica_states"][2]["behind"], 4);
-    assert_eq!(items[0]["evidence"][0]["confidence"], "certain");
-    let finding = items[0]["evidence"][0]["finding"].as_str().unwrap();
+    assert!(items[0]["evidence"][0]["finding"].as_str().unwrap().contains('3'), "the cause comes first");
+    assert_eq!(items[0]["evidence"][1]["confidence"], "certain");
+    let finding = items[0]["evidence"][1]["finding"].as_str().unwrap();
     assert!(
         finding.starts_with("broker 3 is 4 records behind and does not fetch this partition"),
         "{finding}"

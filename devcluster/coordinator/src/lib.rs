@@ -10,7 +10,6 @@
 
 mod group;
 mod mutants;
-mod partition;
 mod shard;
 mod share;
 mod timers;
@@ -28,9 +27,9 @@ pub use group::shard::forced_rebalance::{ForcedRebalance, GroupAction};
 pub use group::shard::{GroupShard, TopicPartitions};
 pub use group::share::{ShareCallId, ShareStateResults};
 pub use group::streams::{MISSING_INTERNAL_TOPICS, topics_of};
+pub use kr_kafka::coordinator::partition_for;
 #[cfg(any(test, feature = "mutants"))]
 pub use mutants::Mutants;
-pub use partition::partition_for;
 pub use shard::AppendId;
 pub use shard::{Replayed, Token};
 pub use share::partition::{

@@ -29,7 +29,6 @@ pub mod error;
 mod fetch;
 pub mod file_lock;
 pub mod group;
-pub mod health;
 pub mod journal;
 pub mod login_history;
 mod metadata_request;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kafka_protocol::messages::{FindCoordinatorRequest, MetadataRequest};
+use kafka_protocol::messages::FindCoordinatorRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -504,9 +504,11 @@ impl Client {
         Box::pin(async move {
             if self.options().controllers {
                 if !matches!(topics, Topics::Named([])) {
-                    let address = self.reach_any(ConnectionUse::Control).await?.address().clone();
-                    let ours = "controllers do not report topics".to_owned();
-                    return Err(Error::Unsupported { address, api: MetadataRequest::NAME, ours });
+                    let reason = "controllers do not report them; connect to a broker, or check the quorum with `kr doctor`";
+                    return Err(Error::Records {
+                        what: "list the topics".to_owned(),
+                        reason: reason.to_owned(),
+                    });
                 }
                 let answer = self.ask_any(last, wait, |_| controllers_request()).await?;
                 self.view().update(&of_controllers(answer.response)?, false);

@@ -10,6 +10,7 @@
 
 pub mod acl;
 pub mod configs;
+pub mod coordinator;
 pub mod features;
 pub mod finding;
 pub mod jaas;
@@ -22,5 +23,6 @@ pub mod release;
 pub mod sasl;
 pub mod scram;
 pub mod secret_keys;
+pub mod throttle_keys;
 pub mod topic_name;
 mod wire_enum;

@@ -1,20 +1,21 @@
 //! Monitoring of a Kafka cluster for `kr tui`, `kr pulse` and `kr watch`: polling, snapshots, events and recordings.
 //!
 //! ```text
-//!  cluster ──► poller ──ClusterUpdate──┬──► state ──► alarms, why
+//!  cluster ──► poller ──ClusterUpdate──┬──► state ──► facts ──► causes
 //!                                      └──► recording
 //! ```
 //!
 //! The [`poller`] turns responses into observations ([`snapshot`]). It finds [`event`]s in the [`metadata_log`], or by
-//! comparing polls. [`state`] combines both, and [`alarms`] and [`why`] interpret the result. [`lab`] and [`probe`]
+//! comparing polls. [`state`] combines both, [`kr_health`] judges the result, and [`explain`] adds the
+//! events that support it. [`lab`] and [`probe`]
 //! measure the effect of faults on a development cluster.
 //!
 //! Only [`poller`], [`probe`] and [`recording`] perform I/O. Nothing here draws or uses a terminal.
 
-pub mod alarms;
 pub mod clock;
 pub mod cluster_update;
 pub mod event;
+pub mod explain;
 pub mod format;
 pub mod lab;
 pub mod metadata_log;
@@ -25,4 +26,3 @@ pub mod requests;
 pub mod snapshot;
 pub mod state;
 mod stored_as;
-pub mod why;

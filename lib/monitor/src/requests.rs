@@ -75,7 +75,9 @@ impl Purpose {
             Observation::OngoingReassignment(_) => self == Self::Reassignments,
             Observation::Configs(_) => self == Self::Configs,
             Observation::Groups(_) => self == Self::AllGroups,
-            Observation::GroupDetails(_) | Observation::GroupReports(_) => self == Self::ShownGroups,
+            Observation::GroupDetails(_) | Observation::GroupReports(_) | Observation::GroupSummaries(_) => {
+                self == Self::ShownGroups
+            }
             Observation::Pulses(seen) => {
                 seen.value.iter().any(|pulse| self == Self::Broker(pulse.id) && pulse.round_trip.is_ok())
             }
@@ -89,6 +91,7 @@ impl Purpose {
             | Observation::Transactions(_)
             | Observation::Rebalances(_)
             | Observation::Hidden(_)
+            | Observation::Nodes(_)
             | Observation::UndescribedGroups(_) => false,
         }
     }

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Acl, Election, NewTopic, OpenTransaction, Reassignment, TopicPartition, UpgradeType};
 use kr_client::cluster_view::Topic;
-use kr_client::health::FaultTolerance;
 use kr_client::options::Secret;
 use kr_client::undo::QuotaBefore;
+use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::NodeId;
 

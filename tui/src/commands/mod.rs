@@ -104,6 +104,8 @@ pub enum CommandAction {
     Palette,
     /// Opens the list of keys.
     Help,
+    /// Lists the alarms.
+    Alarms,
     /// Shows the log of requests.
     Calls,
     /// Switches the colour theme.
@@ -461,6 +463,13 @@ pub static COMMANDS: &[Command] = &[
         .when(|model| model.screen() != Screen::Events && scope_of(model).is_some()),
     command(CommandAction::Pause, "pause", &["space"], VIEW, "pause the display; again to go live")
         .hint("pause"),
+    command(
+        CommandAction::Alarms,
+        "alarms",
+        &["A"],
+        VIEW,
+        "list the alarms with their evidence and next steps",
+    ),
     command(CommandAction::Refresh, "refresh", &["ctrl-r"], VIEW, "refresh everything"),
     command(
         CommandAction::Calls,

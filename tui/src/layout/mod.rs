@@ -176,7 +176,7 @@ pub struct Pulse {
 pub fn pulse(model: &Model, body: Rect) -> Pulse {
     let cluster = model.cluster_state();
     let table = |rows: usize| TABLE_FRAME_ROWS + rows.min(200) as u16;
-    let worst_wanted = match (model.list().rows.len(), cluster.diagnosis.gaps().len()) {
+    let worst_wanted = match (model.list().rows.len(), cluster.gaps().len()) {
         (0, 0) if overview::doubt(cluster).is_none() => 0,
         // A gap is a sentence that may take two rows.
         (0, gaps) => table(2 * gaps),

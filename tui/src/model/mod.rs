@@ -189,6 +189,11 @@ pub enum Overlay {
     },
     /// Selection of another context.
     Contexts(ContextPicker),
+    /// List of alarms.
+    Alarms {
+        /// First visible line.
+        top: usize,
+    },
     /// Log of requests.
     Calls {
         /// Number of lines scrolled back from the end.

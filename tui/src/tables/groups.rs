@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
-use kr_client::health::GroupVerdict;
-use kr_monitor::snapshot::Group;
+use kr_health::{GroupSummary, GroupVerdict, Since};
+use kr_monitor::snapshot::{Group, Time};
+use kr_monitor::state::age::DETAILS_CURRENT;
 use kr_monitor::state::lag::{CatchUp, Trend, catch_up, time_lag, trend};
 use kr_monitor::state::{ClusterState, GroupTrack};
 
@@ -57,7 +58,11 @@ const COLUMNS: &[Column] = &[
     })
     .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or dead"),
     Column::number("members", "MEMBERS", 7, |cluster_state, row| {
-        Field::maybe(track(cluster_state, row).map(|track| track.latest.value.members.len() as i64), "-")
+        let members = track(cluster_state, row).map(|track| track.latest.value.members.len());
+        Field::maybe(
+            members.or_else(|| Some(summary(cluster_state, row)?.members)).map(|count| count as i64),
+            "-",
+        )
     })
     .ranked(2)
     .about("number of members"),
@@ -80,17 +85,15 @@ const COLUMNS: &[Column] = &[
         Field::maybe(known, if total.at_least().is_some() { "unknown" } else { "-" })
     })
     .bounded(|cluster_state, row| last_total(cluster_state, row).exact().is_none())
-    .aged(|cluster_state, row| cluster_state.group_age(&group_of(cluster_state, row)?.id))
+    .aged(lag_age)
     .about(
         "records that it has not read; a lower bound while a partition has no committed offset or no leader",
     ),
     Column::number("behind", "BEHIND", 7, |cluster_state, row| {
-        let behind = |track: &GroupTrack| time_lag(track.unread_since()?, track.latest.as_of);
-        track(cluster_state, row).and_then(behind).map_or(Field::Missing("-"), Field::Span)
+        let behind = unread_since(cluster_state, row).and_then(|(since, at)| time_lag(since, at));
+        behind.map_or(Field::Missing("-"), Field::Span)
     })
-    .bounded(|cluster_state, row| {
-        track(cluster_state, row).and_then(GroupTrack::unread_since).is_some_and(|since| !since.is_exact)
-    })
+    .bounded(|cluster_state, row| unread_since(cluster_state, row).is_some_and(|(since, _)| !since.is_exact))
     .measured(Measure::Seconds)
     .ranked(1)
     .about("lag in time: the age of the oldest unread record"),
@@ -135,9 +138,10 @@ pub struct GroupStatus {
 
 /// Returns the verdict about a group, or `None` without a current report.
 pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
-    let verdict = match cluster_state.stuck_rebalance(id) {
-        Some(_) => GroupVerdict::Stuck,
-        None => cluster_state.group_track(id)?.report()?.verdict,
+    let verdict = match (cluster_state.stuck_rebalance(id), cluster_state.group_summary(id)) {
+        (Some(_), _) => GroupVerdict::Stuck,
+        (None, Some(summary)) => summary.verdict,
+        (None, None) => cluster_state.group_track(id)?.report()?.verdict,
     };
     let (rank, word, tone) = match verdict {
         GroupVerdict::Stuck => (9, "stuck !!", Tone::Bad),
@@ -171,7 +175,29 @@ fn state(cluster_state: &ClusterState, row: RowId) -> Option<&str> {
 /// Returns the last known lag, even if it is outdated.
 fn last_total(cluster_state: &ClusterState, row: RowId) -> TotalLag {
     let track = group_of(cluster_state, row).and_then(|group| cluster_state.group_details.get(&group.id));
-    track.map(GroupTrack::total).unwrap_or_default()
+    summary(cluster_state, row)
+        .map(GroupSummary::lag)
+        .or_else(|| track.map(GroupTrack::total))
+        .unwrap_or_default()
+}
+
+fn lag_age(cluster_state: &ClusterState, row: RowId) -> Option<Duration> {
+    match summary(cluster_state, row) {
+        Some(summary) => cluster_state.outdated(Time(summary.at_ms), DETAILS_CURRENT),
+        None => cluster_state.group_age(&group_of(cluster_state, row)?.id),
+    }
+}
+
+/// Returns the time of the oldest unread record, and that of its measurement.
+fn unread_since(cluster_state: &ClusterState, row: RowId) -> Option<(Since, Time)> {
+    match summary(cluster_state, row) {
+        Some(summary) => Some((summary.unread_since()?, Time(summary.at_ms))),
+        None => track(cluster_state, row).and_then(|track| Some((track.unread_since()?, track.latest.as_of))),
+    }
+}
+
+fn summary(cluster_state: &ClusterState, row: RowId) -> Option<&GroupSummary> {
+    Some(cluster_state.group_summary(&group_of(cluster_state, row)?.id)?)
 }
 
 fn all(cluster_state: &ClusterState) -> &[Group] {

@@ -233,6 +233,11 @@ fn rows_of<'a>(
 
 /// Returns the state of the row's partition.
 pub fn health(cluster_state: &ClusterState, row: RowId) -> Health {
+    // Without a quorum, a leader that has failed is never replaced.
+    let leader = || facts(cluster_state, row)?.leader;
+    if cluster_state.is_quorum_lost() && leader().is_some_and(|id| cluster_state.is_silent(id)) {
+        return Health::Offline;
+    }
     cluster_state.summary(topic_of(row)).map_or(Health::Well, |summary| summary.health(number(row)))
 }
 

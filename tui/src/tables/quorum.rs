@@ -1,6 +1,6 @@
 //! Table of the quorum's replicas. A row is the index of the replica: voters come first, then observers.
 
-use kr_client::health::ReplicaState;
+use kr_health::ReplicaState;
 use kr_monitor::snapshot::{QuorumReplica, Time};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::{lag, leader_now, progress};

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use kr_client::admin::{TransactionDescription, TransactionListing, is_open_transaction};
-use kr_client::health::BlockingTransaction;
+use kr_health::BlockingTransaction;
 use kr_monitor::snapshot::Time;
 use kr_monitor::snapshot::unrecorded::known;
 use kr_monitor::state::ClusterState;

@@ -6,7 +6,7 @@
 pub mod escape;
 mod symbols;
 
-use kr_monitor::alarms::Severity;
+use kr_health::Severity;
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
 
@@ -308,8 +308,9 @@ pub enum Tone {
 impl From<Severity> for Tone {
     fn from(severity: Severity) -> Self {
         match severity {
+            Severity::Information => Self::Note,
             Severity::Warning => Self::Warn,
-            Severity::Critical => Self::Bad,
+            Severity::Error | Severity::Blocker => Self::Bad,
         }
     }
 }

@@ -265,6 +265,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::Export
         | CommandAction::Palette
         | CommandAction::Help
+        | CommandAction::Alarms
         | CommandAction::Calls => model.overlay = overlay_of(model, what),
         CommandAction::Reverse => reverse(model),
         CommandAction::Pause
@@ -331,6 +332,7 @@ fn overlay_of(model: &Model, what: CommandAction) -> Option<Overlay> {
         CommandAction::Export => Overlay::Export,
         CommandAction::Palette => Overlay::Palette { input: String::new(), cursor: 0 },
         CommandAction::Help => Overlay::Help { top: 0 },
+        CommandAction::Alarms => Overlay::Alarms { top: 0 },
         CommandAction::Calls => Overlay::Calls { back: 0 },
         _ => return None,
     })
@@ -708,7 +710,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     if has_groups {
         let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
         // Groups with problems are shown first.
-        let stuck = cluster.stuck_groups().take(20).map(Arc::from);
+        let stuck = cluster.groups_with_problems().into_iter().take(20).map(|group| Arc::clone(&group.id));
         let shown: BTreeSet<Arc<str>> = known.take(20).map(|group| group.id.clone()).chain(stuck).collect();
         focus.groups = shown.into_iter().collect();
     }

@@ -35,6 +35,8 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
     match overlay {
         Overlay::Help { .. } if closes('?') => {}
         Overlay::Help { top } => model.overlay = Some(Overlay::Help { top: scrolled(key, top) }),
+        Overlay::Alarms { .. } if closes('A') => {}
+        Overlay::Alarms { top } => model.overlay = Some(Overlay::Alarms { top: scrolled(key, top) }),
         Overlay::Calls { .. } if closes('@') => {}
         Overlay::Calls { back } => {
             let back = match key.code {

@@ -1,19 +1,21 @@
 //! Details of objects as lines, which are shown on a page or beside a list.
 
 use kr_client::admin::TopicPartition;
+use kr_health::Subject;
 use kr_monitor::event::EventKind;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::format::words::{ids, text_or};
 use kr_monitor::snapshot::{Known, Partition, Reachability};
 use kr_monitor::state::event_groups;
 use kr_monitor::state::health::Health;
-use kr_monitor::{format, why};
+use kr_monitor::{explain, format};
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::causes;
 use super::text::{TIE, outdated, outdated_remark, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::layout::PANE_MARGIN;
@@ -62,7 +64,7 @@ fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec
         return vec![theme.line("does not exist, or has not been loaded yet", Tone::Dim)];
     };
     add(&mut lines, facts(model, topic_partition, &partition), width, 0);
-    if let Some(text) = why::next_failure(cluster, topic_partition) {
+    if let Some(text) = explain::next_failure(cluster, topic_partition) {
         add(&mut lines, theme.line(text, Tone::Dim), width, 2);
     }
     lines.push(section(theme, "Replicas, each with its own log end", width));
@@ -120,7 +122,8 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
 
 fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line<'static>>) {
     let (theme, cluster) = (model.theme, model.cluster_state());
-    let all = why::explain(cluster, topic_partition);
+    lines.extend(causes::titles(model, &Subject::Partition(topic_partition.clone()), width));
+    let all = explain::explain(cluster, topic_partition);
     if all.is_empty() && cluster.partition(topic_partition).is_some() {
         lines.push(section(theme, "Why?", width));
         let isr = cluster.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
@@ -254,7 +257,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
         add(lines, theme.line(text, Tone::Plain), width, 0);
         return;
     }
-    let blast = why::blast(cluster, id);
+    let blast = explain::blast(cluster, id);
     let tone = if blast.offline > 0 {
         Tone::Bad
     } else if blast.under_min > 0 {
@@ -265,7 +268,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     let line = theme.plain(format!("another leader for {}, ", format::counted(blast.leaders, "partition")))
         + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
     add(lines, line, width, 0);
-    if let Some(reason) = why::no_failover(cluster, &[id]) {
+    if let Some(reason) = explain::no_failover(cluster, &[id]) {
         add(lines, theme.line(format!("but {reason}"), Tone::Bad), width, 0);
     }
     if blast.unknown > 0 {

@@ -8,16 +8,17 @@
 
 mod tables;
 
-use kr_client::health::{GroupVerdict, Since};
+use kr_health::{GroupVerdict, Since};
+use kr_monitor::format;
 use kr_monitor::snapshot::{ReportedFinding, Time};
 use kr_monitor::state::GroupTrack;
 use kr_monitor::state::lag::{self, CatchUp, Trend};
 use kr_monitor::state::samples::Samples;
-use kr_monitor::{format, why};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
+use super::causes;
 use super::text::{TIE, outdated, section, shorten_middle, wrap};
 use super::widgets::{Pane, paragraph, trend_chart};
 use crate::layout::{PANE_MARGIN, below};
@@ -214,10 +215,11 @@ impl GroupPage<'_> {
                 Tone::Warn,
             );
         }
-        let has_problem =
-            report.is_some_and(|report| report.findings.iter().any(|finding| finding.is_problem));
-        if let Some(reason) = why::failing_commits(cluster, self.id).filter(|_| has_problem) {
-            add(format!("the cause may be the cluster, which may reject commits: {reason}"), Tone::Bad);
+        // The findings would blame the members.
+        if let Some(cause) = cluster.causes().iter().find(|cause| cause.blocks(self.id)) {
+            add("the cause is in the cluster, not in the members".to_owned(), Tone::Bad);
+            lines.extend(causes::lines(self.model, cause, width));
+            return lines;
         }
         // The search through all groups may have watched the rebalance for longer.
         let stuck =

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use kr_monitor::alarms::{self, Alarm, Severity};
+use kr_health::{Cause, Severity};
 use kr_monitor::format;
 use kr_monitor::snapshot::{Mode, Time};
 use kr_monitor::state::ClusterState;
@@ -17,9 +17,9 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::contexts;
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
+use super::{causes, contexts};
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
@@ -61,7 +61,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let name = name(model);
     let mut room = Room(usize::from(area.width) - logo(model).len() - 1);
     let mut name_width = room.grow(columns_of(&name).min(NAME_WIDTH_MIN));
-    let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, &alarms, false)));
+    let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
     let (states, tone) = state(model);
     let state = room.take(states).unwrap_or_default();
     name_width += room.grow(columns_of(&name) - name_width);
@@ -70,7 +70,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         restrictions(model).into_iter().map_while(|fact| room.take([fact])).collect();
     let warnings = facts.len();
     if let Some(short) = &mut alarm {
-        let named = alarm_text(model, &alarms, true);
+        let named = alarm_text(model, alarms, true);
         let more = columns_of(&named).saturating_sub(short.len());
         if more <= room.0 {
             room.grow(more);
@@ -94,7 +94,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         left.push_span(toned(format!("  {fact}"), if index < warnings { Tone::Note } else { Tone::Dim }));
     }
     let mut right = Line::default().right_aligned();
-    right.extend(alarm.map(|text| theme.span(text, badge(&alarms))));
+    right.extend(alarm.map(|text| theme.span(text, badge(alarms))));
     right.extend(clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
     if is_past {
         frame.buffer_mut().set_style(area, theme.part(Part::Past));
@@ -129,8 +129,11 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
     lines.push(theme.line(text, Tone::Plain));
     let alarms = current_alarms(model);
     lines.push(match alarms.first() {
-        Some(worst) => theme.line(alarm_text(model, &alarms, true).trim(), Tone::from(worst.severity)),
+        Some(worst) => theme.line(alarm_text(model, alarms, true).trim(), Tone::from(worst.severity)),
         None if model.live.topics_as_of.is_none() => theme.line("loading", Tone::Dim),
+        None if !model.live.gaps().is_empty() => {
+            theme.line("no alarms in what could be checked", Tone::Plain)
+        }
         None => theme.line("no alarms", Tone::Good),
     });
     lines.extend(model.notice.iter().map(|(_, notice)| theme.line(notice, Tone::Plain)));
@@ -138,12 +141,12 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
 }
 
 /// Returns the alarms of the present, even if an earlier moment is shown. In a replay they are those of the recording.
-fn current_alarms(model: &Model) -> Vec<Alarm> {
-    alarms::alarms(if model.playback.replay.is_some() { model.cluster_state() } else { &model.live })
+fn current_alarms(model: &Model) -> &[Cause] {
+    if model.playback.replay.is_some() { model.cluster_state().alarms() } else { model.live.alarms() }
 }
 
-fn badge(alarms: &[Alarm]) -> Part {
-    if alarms.first().is_some_and(|worst| worst.severity == Severity::Critical) {
+fn badge(alarms: &[Cause]) -> Part {
+    if alarms.first().is_some_and(|worst| worst.severity == Severity::Error) {
         Part::Alarm
     } else {
         Part::Warning
@@ -151,13 +154,13 @@ fn badge(alarms: &[Alarm]) -> Part {
 }
 
 /// Formats alarms as `3 alarms !!`, or with the worst one as `1 partition offline !! +2 alarms`.
-fn alarm_text(model: &Model, alarms: &[Alarm], is_named: bool) -> String {
+fn alarm_text(model: &Model, alarms: &[Cause], is_named: bool) -> String {
     let Some(worst) = alarms.first() else { return String::new() };
-    let marks = if worst.severity == Severity::Critical { "!!" } else { "!" };
+    let marks = causes::marks(worst);
     let now = if model.frozen.is_some() && model.playback.replay.is_none() { "now: " } else { "" };
     match alarms.len() as i64 {
-        1 if is_named => format!(" {now}{} {marks} ", worst.text),
-        all if is_named => format!(" {now}{} {marks} +{} ", worst.text, format::counted(all - 1, "alarm")),
+        1 if is_named => format!(" {now}{} {marks} ", worst.title),
+        all if is_named => format!(" {now}{} {marks} +{} ", worst.title, format::counted(all - 1, "alarm")),
         all => format!(" {now}{} {marks} ", format::counted(all, "alarm")),
     }
 }

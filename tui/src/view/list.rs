@@ -148,6 +148,9 @@ fn gaps(model: &Model) -> Vec<String> {
         let brokers = format::counted(missing as i64, "broker");
         gaps.push(format!("{brokers} did not answer; groups may be missing"));
     }
+    if screen == Screen::Groups {
+        gaps.extend(cluster.group_gap());
+    }
     let HiddenLists { topics, groups } = &cluster.diagnosis.hidden;
     match (screen, topics, groups) {
         (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {

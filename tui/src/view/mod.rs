@@ -5,6 +5,7 @@
 
 mod acl;
 mod actions;
+mod causes;
 mod connection;
 mod contexts;
 mod detail;

@@ -9,7 +9,7 @@ use ratatui::widgets::Clear;
 
 use super::text::{section, wrap};
 use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
-use super::{actions, contexts, list, records};
+use super::{actions, causes, contexts, list, records};
 use crate::commands::{COMMANDS, Command, CommandRisk};
 use crate::layout::below;
 use crate::model::export_format::ExportFormat;
@@ -32,6 +32,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         Some(Overlay::Contexts(picker)) => contexts::draw(frame, model, picker),
         Some(Overlay::Sort { cursor }) => columns(frame, model, *cursor, false),
         Some(Overlay::Columns { cursor }) => columns(frame, model, *cursor, true),
+        Some(Overlay::Alarms { top }) => causes::draw(frame, model, *top),
         Some(Overlay::Calls { back }) => calls(frame, model, *back),
         Some(Overlay::Export) => export(frame, model),
         Some(Overlay::Recording) => recording(frame, model),

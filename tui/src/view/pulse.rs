@@ -1,7 +1,7 @@
 //! Overview page with health, quorum, brokers, groups and the worst partitions.
 
 use kr_collections::OrderBy as _;
-use kr_monitor::alarms::{Alarm, Severity, alarms};
+use kr_health::Cause;
 use kr_monitor::format;
 use kr_monitor::snapshot::{HiddenLists, Time};
 use kr_monitor::state::ClusterState;
@@ -11,7 +11,7 @@ use ratatui::text::{Line, Span};
 
 use super::text::{self, TIE, wrap};
 use super::widgets::{DataTable, Pane, paragraph};
-use super::{list, quorum};
+use super::{causes, list, quorum};
 use crate::layout::{self, PANE_MARGIN, below};
 use crate::model::{Model, Screen, overview};
 use crate::tables::{Column, RowId};
@@ -72,7 +72,7 @@ fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
 
 fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, cluster) = (model.theme, model.cluster_state());
-    let extent = if cluster.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
+    let extent = if cluster.gaps().is_empty() { "" } else { " (incomplete)" };
     let pane = Pane::new(theme, format!("Health{extent}")).note(age(model, None));
     let inner = area.inner(PANE_MARGIN);
     if cluster.topics_as_of.is_none() {
@@ -82,30 +82,31 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let lines = wrap(theme.dim(if is_away { away } else { "loading topics" }), inner.width, 0);
         return paragraph(frame, theme, inner, lines, 0);
     }
-    let (mut alarms, counts) = (alarms(cluster), counts(cluster));
+    let (alarms, counts) = (cluster.causes(), counts(cluster));
     let room = usize::from(inner.height);
     // With enough room, all counts are listed beside all alarms.
     if inner.width >= 2 * COUNTS_WIDTH - 4 && room >= counts.len() {
         let [left, right] =
             Layout::horizontal([Constraint::Length(COUNTS_WIDTH), Constraint::Fill(1)]).areas(inner);
-        let (mut lines, left_out) = alarm_lines(theme, &alarms, right.width, room);
+        let (mut lines, left_out) = alarm_lines(theme, alarms, right.width, room);
         if alarms.is_empty() {
-            lines.push(verdict(model));
+            lines.push(causes::verdict(model));
         }
-        pane.hint(more_alarms(left_out)).draw(frame, area);
+        pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
         let mut rows: Vec<Line<'static>> = count_rows(theme, &counts);
         rows.extend((rows.len() < room).then(|| health_bar(model, COUNTS_WIDTH - 4)));
         paragraph(frame, theme, left, rows, 0);
         return paragraph(frame, theme, right, lines, 0);
     }
-    let mut lines: Vec<Line<'static>> = alarms.is_empty().then(|| verdict(model)).into_iter().collect();
-    alarms.retain(|alarm| !alarm.is_on_pulse);
+    let mut lines: Vec<Line<'static>> =
+        alarms.is_empty().then(|| causes::verdict(model)).into_iter().collect();
     let has_problems = counts.iter().any(|count| count.tone >= Tone::Warn);
-    let (listed, left_out) = alarm_lines(theme, &alarms, inner.width, room - usize::from(has_problems));
+    let (listed, left_out) =
+        alarm_lines(theme, alarms, inner.width, if has_problems { (room / 2).max(1) } else { room });
     lines.extend(listed);
     lines.extend(count_lines(theme, counts, inner.width, room - lines.len()));
     lines.extend((lines.len() < room).then(|| health_bar(model, inner.width)));
-    pane.hint(more_alarms(left_out)).draw(frame, area);
+    pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);
 }
 
@@ -127,27 +128,19 @@ fn health_bar(model: &Model, width: u16) -> Line<'static> {
         + theme.span(symbols.bars.one_quarter.repeat(width - unhealthy), others)
 }
 
-fn verdict(model: &Model) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
-    match overview::doubt(cluster).is_none() && cluster.diagnosis.gaps().is_empty() {
-        true => theme.line(format!("{} no alarms", theme.symbols().bullet), Tone::Good),
-        false => theme.line("no alarms in what could be checked", Tone::Plain),
+fn more_alarms(alarms: &[Cause], left_out: usize) -> String {
+    match left_out {
+        _ if alarms.is_empty() => String::new(),
+        0 => "A explains".to_owned(),
+        count => format!("{} more; A lists all", format::count(count as i64)),
     }
 }
 
-fn more_alarms(count: usize) -> String {
-    if count == 0 { String::new() } else { format::counted(count as i64, "more alarm") }
-}
-
 /// Returns the lines of the first alarms, and the number of the others. They are wrapped if all of them fit that way.
-fn alarm_lines(theme: Theme, alarms: &[Alarm], width: u16, room: usize) -> (Vec<Line<'static>>, usize) {
-    let line = |alarm: &Alarm| {
-        theme.line(
-            format!("{} {}", alarm.text, if alarm.severity == Severity::Critical { "!!" } else { "!" }),
-            Tone::from(alarm.severity),
-        )
-    };
-    let wrapped: Vec<Line<'static>> = alarms.iter().flat_map(|alarm| wrap(line(alarm), width, 2)).collect();
+fn alarm_lines(theme: Theme, alarms: &[Cause], width: u16, room: usize) -> (Vec<Line<'static>>, usize) {
+    let line = |alarm: &Cause| causes::title(theme, alarm);
+    let wrapped: Vec<Line<'static>> =
+        alarms.iter().take(room + 1).flat_map(|alarm| wrap(line(alarm), width, 2)).collect();
     match wrapped.len() <= room {
         true => (wrapped, 0),
         false => (alarms.iter().take(room).map(line).collect(), alarms.len().saturating_sub(room)),
@@ -321,6 +314,6 @@ fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         Some(doubt) => theme.line(doubt, if cluster.topics_as_of.is_some() { Tone::Warn } else { Tone::Dim }),
         None => theme.line("none: all partitions are online and in sync", Tone::Good),
     }];
-    lines.extend(cluster.diagnosis.gaps().into_iter().flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)));
+    lines.extend(cluster.gaps().into_iter().flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)));
     paragraph(frame, theme, inner, lines, 0);
 }

@@ -3,7 +3,7 @@
 use kr_monitor::event::EventTime;
 use kr_monitor::format::words::{ids, text_or};
 use kr_monitor::snapshot::{Mode, Quorum};
-use kr_monitor::{format, why};
+use kr_monitor::{explain, format};
 use kr_wire::ids::NodeId;
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -80,7 +80,7 @@ fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
 /// Returns the number of controller failures that the quorum tolerates.
 pub fn margin(model: &Model) -> Line<'static> {
     let (theme, cluster) = (model.theme, model.cluster_state());
-    let Some(margin) = why::margin(cluster) else {
+    let Some(margin) = explain::margin(cluster) else {
         return theme.line("unknown whether other controllers can take over", Tone::Dim);
     };
     // Controllers that are not brokers cannot be polled individually.

@@ -1,7 +1,7 @@
 //! Details of a transaction: its state at the coordinator, or why it blocks a partition.
 
 use kr_client::admin::{TransactionDescription, is_open_transaction};
-use kr_client::health::BlockingTransaction;
+use kr_health::BlockingTransaction;
 use kr_monitor::format;
 use kr_monitor::snapshot::Time;
 use ratatui::text::Line;

@@ -105,7 +105,7 @@ fn first_frame_needs_no_broker() {
 #[test]
 fn small_window_still_shows_the_worst_alarm() {
     let mut robot = Robot::new(40, 5, Palette::Mono);
-    robot.expect("terminal too small: 60x15 needed").expect("1 partition offline !!");
+    robot.expect("terminal too small: 60x15 needed").expect("broker 2 is down !!");
 }
 
 #[test]

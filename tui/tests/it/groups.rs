@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
-use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
 use kr_client::{BatchFacts, ConsumedRecord, StartAt};
+use kr_health::{GroupHistory, GroupObservation, StuckRebalance};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::groups::report;
 use kr_monitor::recording::playback::PlaybackPosition;
 use kr_monitor::snapshot::{
-    BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
-    UnknownReason,
+    Broker, BrokerPulse, Cluster, Group, Observation, ObservedValue, Partition, Search, Source, Time,
+    TopicColumns, Topics, UnknownReason,
 };
 use kr_records::search::{SearchProgress, SearchStart};
 use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
@@ -87,7 +87,7 @@ impl Watch {
         let group =
             GroupDescription { id, state, group_type: self.group_type, members, ..Default::default() };
         let positions = (0..).zip(committed).map(position).collect();
-        let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0));
+        let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0).as_ref());
         let reports = vec![report(self.history.add(seen))];
         let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
         self.reports.push(Msg::Cluster(ClusterUpdate::Observed(seen.clone())));
@@ -221,11 +221,23 @@ fn explanation_names_the_cluster_if_it_may_reject_commits() {
     });
     let topics = Topics { is_complete: true, topics: vec![offsets.into()], gone: Vec::new() };
     watch.observe(Observation::Topics(ObservedValue::new(topics, time(30), Source::Metadata)));
-    assert!(!watch.robot.press("6 e").text().contains("the cause may be the cluster"));
+    let brokers = replicas
+        .map(|id| Broker { id, address: "b:1".into(), rack: None, is_fenced: false, epoch: None })
+        .into();
+    let cluster = Cluster {
+        id: None,
+        mode: None,
+        release: None,
+        metadata_version: None,
+        zookeeper_controller: None,
+        brokers,
+    };
+    watch.observe(Observation::Cluster(ObservedValue::new(cluster, time(30), Source::Cluster)));
+    assert!(!watch.robot.press("6 e").text().contains("the cause is in the cluster"));
     let silent = UnknownReason::Unreachable("no answer".into());
     let pulse = BrokerPulse { id: NodeId(2), applied: Err(silent.clone()), round_trip: Err(silent) };
     watch.observe(Observation::Pulses(ObservedValue::new(vec![pulse], time(30), Source::ApiVersions)));
-    watch.robot.expect("the cause may be the cluster");
+    watch.robot.expect("the cause is in the cluster");
 }
 
 #[test]

@@ -3,15 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_monitor::alarms::alarms;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::{Change, Event, EventTime};
+use kr_monitor::explain;
 use kr_monitor::requests::TrafficSummary;
 use kr_monitor::snapshot::{
     BrokerPulse, Observation, ObservedValue, Partition, PartitionElr, Source, Time, TopicColumns, Topics,
     UnknownReason,
 };
-use kr_monitor::why;
 use kr_tui::model::Screen;
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
@@ -142,15 +141,18 @@ fn killed_single_replica_gets_no_promise_and_its_unclean_election_is_explained()
         batch: 99,
         change,
     }])));
-    assert!(alarms(&robot.model.live).iter().any(|alarm| alarm.text.contains("election of legacy-0")));
+    assert!(robot.model.live.alarms().iter().any(|alarm| alarm.title.contains("election of legacy-0")));
     assert!(!robot.expect("records that were not flushed may be lost").text().contains("no problems"));
 }
 
 #[test]
 fn partition_tolerates_no_failure_that_stops_the_quorum_or_has_happened() {
     let mut robot = Robot::new(200, 50, Palette::Mono);
-    let said = |robot: &Robot| why::next_failure(&robot.model.live, &topic_partition("audit", 1)).unwrap();
-    assert!(alarms(&robot.model.live).iter().any(|alarm| alarm.text.contains("stops the quorum")));
+    let said =
+        |robot: &Robot| explain::next_failure(&robot.model.live, &topic_partition("audit", 1)).unwrap();
+    assert!(
+        robot.model.live.alarms().iter().any(|alarm| alarm.evidence.concat().contains("stops the quorum"))
+    );
     assert!(
         said(&robot).contains("but if one of nodes 1,3 fails, the controller quorum stops"),
         "{}",

@@ -7,7 +7,7 @@ use kr_client::admin::{
     Acl, AclOperation, ConfigSource, PatternType, Permission, ResourceType, TransactionDescription,
     TransactionListing,
 };
-use kr_client::health::BlockingTransaction;
+use kr_health::BlockingTransaction;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
 use kr_monitor::snapshot::unrecorded::{

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::health::{BlockingTransaction, StuckRebalance};
+use kr_health::{BlockingTransaction, StuckRebalance};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::{Change, Event, EventTime};
 use kr_monitor::poller::{DataRequest, PollerCommand};
@@ -73,6 +73,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("bookmark", "b", "bookmark at 12:04:31"),
     ("recording", "w", "this session is not recorded"),
     ("refresh", "ctrl-r", "refreshing"),
+    ("alarms", "A", "kr wait --for isr-full"),
     ("calls", "@", "no requests yet"),
     ("filter", "5 / p a y", "filter: pay"),
     ("sort", "5 s", "Sort by"),

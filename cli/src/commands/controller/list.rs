@@ -1,6 +1,7 @@
 //! `kr controller list`: lists voters, observers and ghosts with their supported features.
 
 use kr_client::admin::Node;
+use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
 use crate::rows::feature_range::{FeatureRange, ranges};
@@ -56,7 +57,8 @@ published!(ControllerRow, "controller list");
 
 /// Runs `kr controller list`.
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
-    let nodes = context.client().await?.describe_nodes(true).await?;
+    let client = context.client().await?;
+    let nodes = lost_quorum::explaining(&client, client.describe_nodes(true)).await?;
     note_unknown_registrations(&nodes, context);
     let rows = nodes.nodes.iter().filter(|node| node.is_controller()).map(ControllerRow::of).collect();
     context.show(&Report::of(rows))

@@ -1,16 +1,21 @@
-//! `kr doctor`: checks a cluster for problems with [`kr_ops::doctor`], and suggests fixes.
+//! `kr doctor`: checks a cluster for problems with [`kr_health`], and suggests fixes.
 
+mod overview;
 mod rows;
 
 use std::collections::BTreeSet;
 
+use kr_health::checks::{self, Check, Finding};
+use kr_health::{Cause, diagnose};
 use kr_kafka::finding::Severity;
-use kr_ops::doctor::check::{Check, Finding};
-use kr_ops::doctor::{self, Diagnosis};
+use kr_ops::facts::{Reading, Wanted};
 
-use self::rows::{CheckRow, FindingRow};
+use self::overview::Overview;
+use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
+use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
+use crate::rows::cause::CauseRow;
 use crate::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
@@ -30,6 +35,9 @@ pub struct DoctorArgs {
     /// Only run these checks
     #[arg(long, value_name = "IDS", value_delimiter = ',')]
     only: Vec<String>,
+    /// List every finding, instead of each cause once
+    #[arg(long, conflicts_with = "list")]
+    all: bool,
     /// List the checks without running them
     #[arg(long)]
     list: bool,
@@ -37,18 +45,33 @@ pub struct DoctorArgs {
 
 /// Runs `kr doctor`.
 pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let wanted = doctor::select(&args.only)?;
+    let mut wanted = select(&args.only)?;
     if args.list {
         let rows = wanted.into_iter().map(CheckRow::from).collect();
         return context.show(&Report::of(rows));
     }
     let client = context.client().await?;
-    let Diagnosis { findings, skipped, failures, brokers, topics } =
-        doctor::examine(&client, &wanted).await?;
+    if client.options().controllers && args.only.is_empty() {
+        context.note("controllers report only the quorum; connect to a broker for the other checks");
+        wanted.retain(|check| check.id.starts_with('Q'));
+    }
+    let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
+    let Reading { facts, gaps } =
+        Reading::of(&client, &Wanted { data, all_configs: true, ..Wanted::default() }).await?;
+    let (findings, (skipped, failures)) = (checks::run(&facts, &wanted), gaps.skipped(&wanted));
+    let mut causes = diagnose(&facts);
+    causes.retain(|cause| args.only.is_empty() || findings.iter().any(|finding| explains(cause, finding)));
     let worst = findings.iter().map(Finding::severity).max();
-    let report = Report { failures, ..Report::of(findings.iter().map(FindingRow::from).collect()) };
-    let exit = context.show_with_metrics(&report, || metrics(&client, &wanted, &findings, &skipped))?;
-    let result = match (report.items.len(), skipped.len()) {
+    let row = |finding| FindingRow::of(finding, causes.iter().find(|cause| explains(cause, finding)));
+    let report = Report { failures, ..Report::of(findings.iter().map(row).collect()) };
+    let exit = Exit::of(&report);
+    match context.view.format {
+        Format::Prometheus => {
+            _ = context.show_with_metrics(&report, || metrics(&client, &wanted, &findings, &skipped))?
+        }
+        _ => show(args, report, causes.iter().map(CauseRow::from).collect(), context)?,
+    }
+    let result = match (findings.len(), skipped.len()) {
         (0, 0) => "no problems found".to_owned(),
         (found, 0) => counted(found, "finding"),
         (found, skipped) => {
@@ -58,10 +81,46 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     context.note(&format!(
         "{} over {} and {}: {result}",
         counted(wanted.len(), "check"),
-        counted(brokers, "broker"),
-        counted(topics, "topic"),
+        counted(facts.brokers.len(), "broker"),
+        counted(facts.topics.len(), "topic"),
     ));
     Ok(if worst.is_some_and(|worst| worst >= args.fail_on) { Exit::CONDITION } else { exit })
+}
+
+/// Returns the checks with these ids, ignoring case, or all checks without ids.
+fn select(ids: &[String]) -> Result<Vec<&'static Check>, CliError> {
+    if let Some(unknown) =
+        ids.iter().find(|id| !checks::checks().any(|check| check.id.eq_ignore_ascii_case(id)))
+    {
+        return Err(CliError::usage(format!("unknown check {unknown}"))
+            .hint("list the checks with `kr doctor --list`"));
+    }
+    Ok(checks::checks()
+        .filter(|check| ids.is_empty() || ids.iter().any(|id| check.id.eq_ignore_ascii_case(id)))
+        .collect())
+}
+
+fn explains(cause: &Cause, finding: &Finding) -> bool {
+    cause.explains(finding.check.id, &finding.symptom.subject)
+}
+
+/// Shows the causes to people. Options that select or arrange findings get all findings, as do documents.
+fn show(
+    args: &DoctorArgs,
+    report: Report<FindingRow>,
+    causes: Vec<CauseRow>,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let view = &context.view;
+    let is_plain =
+        view.format == Format::Table && view.columns.is_empty() && view.sort.is_none() && !view.no_headers;
+    if is_plain && !args.all && args.only.is_empty() && !(causes.is_empty() && report.items.is_empty()) {
+        let overview = Overview { causes, findings: report.items };
+        return context.show(&Report { failures: report.failures, ..Report::of(vec![overview]) }).map(drop);
+    }
+    let mut summary = serde_json::to_value(DoctorSummary { causes }).map_err(CliError::json)?;
+    context.hint_target().in_item(&mut summary);
+    context.show_with_summary(&report, &summary)
 }
 
 /// Counts the findings of each check. A check that was skipped and found nothing has no count.

@@ -1,16 +1,19 @@
 //! Output of the findings and checks of `kr doctor`.
 
+use kr_health::Cause;
+use kr_health::checks::{Check, Finding};
 use kr_kafka::finding::Severity;
-use kr_ops::doctor::check::{Check, Finding};
+use schemars::{Schema, SchemaGenerator};
 
 use crate::commands::prelude::*;
+use crate::rows::cause::CauseRow;
 use crate::severity::severity_cell;
 
 /// Severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "Severity")]
-enum SeverityField {
+pub(super) enum SeverityField {
     /// Worth knowing, not a problem
     Info,
     /// Will become a problem with the next failure
@@ -29,7 +32,8 @@ impl SeverityField {
         }
     }
 
-    fn severity(self) -> Severity {
+    /// Returns the severity.
+    pub(super) fn severity(self) -> Severity {
         match self {
             Self::Info => Severity::Information,
             Self::Warning => Severity::Warning,
@@ -39,24 +43,34 @@ impl SeverityField {
 }
 
 /// A finding.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Finding")]
 pub struct FindingRow {
     /// The check that found it.
-    check: &'static str,
-    severity: SeverityField,
+    pub(super) check: &'static str,
+    pub(super) severity: SeverityField,
     /// Title of the problem.
-    title: &'static str,
+    pub(super) title: &'static str,
     /// Affected object.
-    target: String,
+    pub(super) target: String,
     /// Observed values.
-    evidence: String,
+    pub(super) evidence: String,
     /// Suggested fix.
-    fix: &'static str,
+    pub(super) fix: &'static str,
+    /// Title of the cause in `summary` from which the finding follows; null if it has none.
+    pub(super) cause: Option<String>,
 }
 
-impl From<&Finding> for FindingRow {
-    fn from(finding: &Finding) -> Self {
+/// Explanation of the findings.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct DoctorSummary {
+    /// Causes, the most urgent first.
+    pub(super) causes: Vec<CauseRow>,
+}
+
+impl FindingRow {
+    /// Converts a finding with the cause from which it follows.
+    pub(super) fn of(finding: &Finding, cause: Option<&Cause>) -> Self {
         Self {
             check: finding.check.id,
             severity: SeverityField::of(finding.severity()),
@@ -64,12 +78,17 @@ impl From<&Finding> for FindingRow {
             target: finding.symptom.subject.clone(),
             evidence: finding.symptom.evidence.clone(),
             fix: finding.fix(),
+            cause: cause.map(|cause| cause.title.clone()),
         }
     }
 }
 
 impl Item for FindingRow {
     const KIND: &'static str = "kr.doctor/v1";
+
+    fn summary_schema(generator: &mut SchemaGenerator) -> Option<Schema> {
+        Some(generator.subschema_for::<DoctorSummary>())
+    }
 
     fn write(items: &[Self], page: &mut Page) {
         let table = Table::of_items(

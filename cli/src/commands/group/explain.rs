@@ -1,21 +1,20 @@
-//! `kr group explain`: explains whether a group is stuck, rebalancing, slow or dead. It observes the group two
-//! or three times, with enough time in between for members to commit. The rules are in [`kr_client::health`].
+//! `kr group explain`: explains whether a group is stuck, rebalancing, slow or dead. It observes the group
+//! several times, with enough time in between for members to commit. The rules are in [`kr_health`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use jiff::Timestamp;
 use kr_client::admin::Listing;
-use kr_client::health::{
-    GroupEvidence, GroupFinding, GroupObservation, RecordLookup, needs_third_observation,
-};
-use kr_client::{Client, Error};
+use kr_client::{Client, Error, ErrorClass};
 use kr_collections::CollectMap as _;
+use kr_health::collect::GroupSurvey;
+use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_ops::cluster::unconfirmed;
-use kr_ops::report::{Failure, Report, successes};
+use kr_ops::facts::{Reading, Wanted};
+use kr_ops::report::{Failure, Report};
 use kr_text::duration::parse_duration;
-use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -30,9 +29,6 @@ const EXAMPLES: &str = "\
 Examples:
   kr group explain billing
   kr group explain billing --between 30s -o json";
-
-/// Limits for reading the first unread record of partitions in which a group makes no progress.
-const STALLED_RECORDS: RecordLookup = RecordLookup { reads_all: false, rounds: 64, bytes: 64 * 1024 * 1024 };
 
 /// Arguments of `kr group explain`.
 #[derive(Debug, Args)]
@@ -85,7 +81,19 @@ struct Finding {
     /// Supporting values.
     evidence: Vec<String>,
     /// Suggested fix.
-    advice: Option<&'static str>,
+    advice: Option<String>,
+}
+
+impl Finding {
+    fn of_cause(cause: &Cause) -> Self {
+        Self {
+            id: cause.kind.name(),
+            severity: Severity::Problem,
+            what: cause.title.clone(),
+            evidence: cause.evidence.clone(),
+            advice: cause.next.first().cloned(),
+        }
+    }
 }
 
 impl From<GroupFinding> for Finding {
@@ -96,7 +104,7 @@ impl From<GroupFinding> for Finding {
             severity,
             what: found.what,
             evidence: found.evidence,
-            advice: Some(found.advice),
+            advice: Some(found.advice.to_owned()),
         }
     }
 }
@@ -124,7 +132,7 @@ impl Item for Explanation {
                 for evidence in &finding.evidence {
                     page.line(&format!("  {evidence}"));
                 }
-                if let Some(advice) = finding.advice {
+                if let Some(advice) = &finding.advice {
                     page.line(&format!("  -> {advice}"));
                 }
             }
@@ -147,14 +155,27 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
-    let mut cases = watch(&client, &names, args.between, &mut report.failures).await?;
+    client.catch_up(&[]).await;
+    let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
+    let mut survey = GroupSurvey::new(&client, &silent);
+    let cases = survey.examine(&names, args.between).await?;
     let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
-    let mut cases: Vec<GroupEvidence> = names.iter().filter_map(|name| cases.remove(name)).collect();
-    let mut newest: Vec<&mut GroupObservation> = cases.iter_mut().map(|case| &mut case.second).collect();
-    client.read_next_records(&mut newest, STALLED_RECORDS).await;
-    client.add_group_facts(&mut cases).await;
-    for case in cases {
-        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }));
+    let causes = causes_in_cluster(&client, &cases, &survey.unread).await.unwrap_or_else(|error| {
+        context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
+        Vec::new()
+    });
+    let mut cases: BTreeMap<String, GroupEvidence> =
+        cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect_map();
+    for case in names.iter().filter_map(|name| cases.remove(name)) {
+        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes));
+    }
+    for (id, error) in &survey.unread {
+        let (failure, group) = (Failure::of(id, error), Subject::Group(id.as_str().into()));
+        let cause = causes
+            .iter()
+            .find(|cause| cause.concerns(&group))
+            .map(|cause| format!("{}; see `kr explain`", cause.title));
+        report.failures.push(Failure { hint: cause.or(failure.hint), ..failure });
     }
     let has_problem =
         report.items.iter().flat_map(|item| &item.findings).any(|f| f.severity == Severity::Problem);
@@ -162,11 +183,21 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     Ok(if exit == Exit::DONE && has_problem { Exit::CONDITION } else { exit })
 }
 
-fn explanation(case: GroupEvidence) -> Explanation {
+fn explanation(case: GroupEvidence, causes: &[Cause]) -> Explanation {
     let findings = case.findings();
     let verdict = case.verdict(&findings).name();
     let looked_for_ms = case.second.at_ms - case.oldest().at_ms;
     let second = case.second;
+    let mut listed: Vec<Finding> =
+        causes.iter().filter(|cause| cause.blocks(&second.group.id)).map(Finding::of_cause).collect();
+    // The advice of the other findings would blame the members.
+    let has_own_cause = listed.is_empty();
+    listed.extend(
+        findings
+            .into_iter()
+            .map(Finding::from)
+            .map(|found| Finding { advice: found.advice.filter(|_| has_own_cause), ..found }),
+    );
     Explanation {
         total: second.positions.iter().collect(),
         group: second.group.id,
@@ -175,59 +206,32 @@ fn explanation(case: GroupEvidence) -> Explanation {
         coordinator: second.group.coordinator.map(|id| id.0),
         members: second.group.members.len(),
         verdict,
-        findings: findings.into_iter().map(Finding::from).collect(),
+        findings: listed,
         looked_for_ms,
     }
 }
 
-/// Observes each group as often as it needs, at most three times.
-async fn watch(
+/// Returns the causes in the cluster that keep some of the groups from working. Healthy groups need no requests.
+async fn causes_in_cluster(
     client: &Client,
-    names: &[String],
-    between: Duration,
-    failures: &mut Vec<Failure>,
-) -> Result<BTreeMap<String, GroupEvidence>, Error> {
-    let silent = unconfirmed::find_unconfirmed_state(client).await.brokers;
-    let first = observe(client, names, &silent, &BTreeMap::new(), failures).await?.into_iter();
-    let mut cases: BTreeMap<String, GroupEvidence> =
-        first.map(|(name, seen)| (name, GroupEvidence::of(seen.clone(), seen))).collect_map();
-    for is_third in [false, true] {
-        let is_wanted = |case: &GroupEvidence| match is_third {
-            true => needs_third_observation(&case.first, &case.second),
-            false => case.second.may_change(),
-        };
-        let again: Vec<String> =
-            cases.iter().filter(|(_, case)| is_wanted(case)).map(|(name, _)| name.clone()).collect();
-        if again.is_empty() {
-            break;
-        }
-        client.options().deadline.extend(between);
-        tokio::time::sleep(between).await;
-        let mut newest = observe(client, &again, &silent, &cases, failures).await?;
-        for name in again {
-            let (Some(case), Some(seen)) = (cases.remove(&name), newest.remove(&name)) else { continue };
-            let earlier = is_third.then_some(case.first);
-            cases.insert(name, GroupEvidence { earlier, ..GroupEvidence::of(case.second, seen) });
-        }
+    cases: &[GroupEvidence],
+    unread: &[(String, Error)],
+) -> Result<Vec<Cause>, CliError> {
+    let groups: Vec<_> = cases
+        .iter()
+        .map(GroupEvidence::summary)
+        .filter(|group| group.problem.is_some())
+        .map(Arc::new)
+        .collect();
+    let is_outage = |error: &Error| {
+        matches!(error.class(), ErrorClass::Unreachable | ErrorClass::TimedOut | ErrorClass::Temporary)
+    };
+    let unread_groups: Vec<_> =
+        unread.iter().filter(|(_, error)| is_outage(error)).map(|(id, _)| id.as_str().into()).collect();
+    if groups.is_empty() && unread_groups.is_empty() {
+        return Ok(Vec::new());
     }
-    Ok(cases)
-}
-
-/// Observes groups once, after the observations in `cases`. Leaders that are `silent` are not asked.
-async fn observe(
-    client: &Client,
-    names: &[String],
-    silent: &BTreeSet<NodeId>,
-    cases: &BTreeMap<String, GroupEvidence>,
-    failures: &mut Vec<Failure>,
-) -> Result<BTreeMap<String, GroupObservation>, Error> {
-    let groups = client.group_positions(names, silent).await?;
-    let at_ms = Timestamp::now().as_millisecond();
-    let observed = groups.into_iter().map(|(name, found)| {
-        let previous = cases.get(&name).map(|case| &case.second);
-        let seen = found
-            .and_then(|(group, positions)| Ok(GroupObservation::new(at_ms, group, positions?, previous)));
-        (name, seen)
-    });
-    Ok(successes(observed, failures).into_iter().collect_map())
+    let topics = groups.iter().flat_map(|group| &group.topics).map(|topic| topic.topic.to_string()).collect();
+    let reading = Reading::of(client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
+    Ok(diagnose(&Facts { groups, unread_groups, ..reading.facts }))
 }

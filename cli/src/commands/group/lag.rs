@@ -14,7 +14,7 @@ use kr_wire::ids::Offset;
 
 use super::select::{GroupSelection, Pattern};
 use crate::commands::prelude::*;
-use crate::output::metrics::{Metrics, lower_bound};
+use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
 use crate::rows::lag::{self, LagFields, lag_cell};
 use crate::selection::names::GroupNames;
 use crate::selection::topics::TopicSelection;
@@ -266,19 +266,17 @@ fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metri
     let seconds = |ms: i64| (ms as f64 / 1000.0).to_string();
     metrics
         .require(topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some())));
-    let mut of_topics = |name: &str, help: &'static str, value: &dyn Fn(&TopicLag) -> Option<String>| {
+    let mut of_topics = |(name, help), value: &dyn Fn(&TopicLag) -> Option<String>| {
         let mut gauge = metrics.gauge(name, help);
         topics().for_each(|(group, topic)| {
             gauge.sample(&[("group", group), ("topic", &topic.topic)], value(topic))
         });
     };
-    of_topics("records", "Unread records in the partitions whose lag is known.", &|topic| {
+    of_topics(LAG_RECORDS, &|topic| {
         Some(lower_bound(topic.total.lag_at_least?, topic.total.lag.is_some())?.to_string())
     });
-    of_topics("unknown_partitions", "Partitions whose lag is unknown.", &|topic| {
-        Some(topic.total.lag_unknown_in.len().to_string())
-    });
-    of_topics("seconds", "Age of the oldest unread record.", &|topic| {
+    of_topics(LAG_UNKNOWN, &|topic| Some(topic.total.lag_unknown_in.len().to_string()));
+    of_topics(LAG_SECONDS, &|topic| {
         let is_exact = topic.total.lag.is_some() && topic.partitions.iter().all(|p| p.behind_ms.is_some());
         lower_bound(topic.behind_ms?, is_exact).map(seconds)
     });

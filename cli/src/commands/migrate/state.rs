@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
+use kr_health::FaultTolerance;
 use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::folder::is_before_migration;
 use kr_migrate::model::Model;
@@ -313,7 +314,7 @@ async fn controllers(client: &Client) -> (Quorum, Vec<Node>) {
                 seen.leader = quorum.leader.map(|id| id.0);
                 seen.epoch = quorum.leader_epoch.map(|epoch| epoch.0);
                 seen.high_watermark = quorum.high_watermark.map(|offset| offset.0);
-                seen.absent = quorum.margin(None).lost.into_iter().map(|id| id.0).collect();
+                seen.absent = FaultTolerance::of(&quorum, None).lost.into_iter().map(|id| id.0).collect();
                 let listed = quorum.nodes.into_iter().filter_map(|node| {
                     let (_, address) = node.listeners.into_iter().next()?;
                     Some((Some(node.id), address))

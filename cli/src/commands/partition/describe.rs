@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_health::partition::ReplicaRow;
 use kr_ops::cluster::unconfirmed;
-use kr_ops::partition::observe::{self, ReplicaRow};
+use kr_ops::partition::observe;
 use kr_ops::topic::measure::Ends;
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;

@@ -1,10 +1,12 @@
-//! Metrics of `kr pulse -o prometheus`.
+//! Metrics of `kr pulse -o prometheus` and `kr pulse --listen`.
 
+use kr_health::{GroupSummary, TopicLag};
 use kr_monitor::snapshot::UnknownReason;
 use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
-use crate::output::metrics::{Metrics, lower_bound};
+use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
+use crate::rows::cause::CauseRow;
 
 /// Converts the result of `kr pulse`.
 pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
@@ -14,13 +16,15 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         Some(Ok(quorum)) => quorum.leader.is_none(),
         Some(Err(gap)) => matches!(gap, UnknownReason::Failed(_) | UnknownReason::Unreachable(_)),
         None => true,
-    };
+    } || state.is_quorum_lost();
     let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || broker.was_asked && !broker.silent);
     let sees_all = state.diagnosis.hidden.topics.is_none();
     let is_exact = sees_all && all_answer && !has_no_controller;
-    let is_complete = is_exact && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;
+    let is_complete =
+        is_exact && state.groups.is_some() && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;
     metrics.require(is_complete);
-    let (transactions, rebalances) = (&state.diagnosis.transactions, &state.diagnosis.rebalances);
+    let transactions = &state.diagnosis.transactions;
+    let rebalances = state.watched.groups.keys().filter_map(|id| state.stuck_rebalance(id)).count();
     #[rustfmt::skip]
     let counts = [
         ("alarms", "Current problems.", lower_bound(pulse.alarms.len(), is_complete)),
@@ -31,15 +35,64 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         ("not_preferred_partitions", "Partitions that are not led by their preferred leader.", lower_bound(pulse.not_preferred, is_exact)),
         ("reassigning_partitions", "Partitions that are being reassigned.", pulse.moving),
         ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all && transactions.gap.is_none())),
-        ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances.found.len(), state.diagnosis.hidden.groups.is_none() && rebalances.gap.is_none())),
-        ("quorum_tolerated_failures", "Further voters that may fail.", pulse.voters_may_fail),
+        ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances, has_all_groups(state))),
+        ("unmeasured_groups", "Listed groups whose lag has not been measured.", state.groups.as_ref().map(|_| state.unmeasured_groups())),
+        ("quorum_tolerated_failures", "Further voters that may fail.", pulse.voters_may_fail.filter(|_| !has_no_controller)),
     ];
     for (name, help, count) in counts {
         metrics.gauge(name, help).sample(&[], count);
     }
-    add_quorum(&mut metrics, pulse);
+    add_causes(&mut metrics, &pulse.causes);
+    if !state.is_quorum_lost() {
+        add_quorum(&mut metrics, pulse);
+    }
     add_brokers(&mut metrics, &pulse.brokers, sees_all, is_exact);
     metrics
+}
+
+fn has_all_groups(state: &ClusterState) -> bool {
+    let is_listed = state.groups.as_ref().is_some_and(|seen| seen.value.1.is_empty());
+    is_listed && state.diagnosis.hidden.groups.is_none() && state.unmeasured_groups() == 0
+}
+
+/// Returns the lag of all measured groups, under the names that `kr group lag` uses.
+pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
+    let mut metrics = Metrics::new("kr_group_lag", cluster_id);
+    metrics.require(has_all_groups(state) && state.diagnosis.hidden.topics.is_none());
+    let groups: Vec<_> = state.watched.groups.keys().filter_map(|id| state.group_summary(id)).collect();
+    let seconds = |from_ms: i64, to_ms: i64| (to_ms - from_ms).max(0) as f64 / 1000.0;
+    let mut add = |(name, help), value: &dyn Fn(&GroupSummary, &TopicLag) -> Option<f64>| {
+        let mut gauge = metrics.gauge(name, help);
+        for (group, topic) in
+            groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (group, topic)))
+        {
+            gauge.sample(&[("group", &group.id), ("topic", &topic.topic)], value(group, topic));
+        }
+    };
+    add(LAG_RECORDS, &|_, topic| lower_bound(topic.lag.at_least()? as f64, topic.lag.exact().is_some()));
+    add(LAG_UNKNOWN, &|_, topic| Some(topic.lag.unknown() as f64));
+    add(LAG_SECONDS, &|group, topic| {
+        topic.unread_since.and_then(|since| lower_bound(seconds(since.at_ms, group.at_ms), since.is_exact))
+    });
+    add(("abandoned", "1 if no member of the running group reads the topic."), &|_, topic| {
+        topic.is_abandoned.then_some(1.0)
+    });
+    let oldest = groups.iter().map(|group| group.at_ms).min();
+    metrics
+        .gauge("age_seconds", "Age of the oldest measurement of a group.")
+        .sample(&[], oldest.map(|at_ms| seconds(at_ms, state.now.0)));
+    metrics
+}
+
+/// Adds a sample for each cause.
+pub(super) fn add_causes(metrics: &mut Metrics, causes: &[CauseRow]) {
+    let mut gauge = metrics.gauge("cause", "1 for each cause of a problem.");
+    for cause in causes {
+        gauge.sample(
+            &[("cause", &cause.cause), ("severity", &cause.severity), ("target", &cause.target)],
+            Some(1),
+        );
+    }
 }
 
 fn add_quorum(metrics: &mut Metrics, pulse: &Pulse) {

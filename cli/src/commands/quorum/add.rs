@@ -2,8 +2,8 @@
 //! address from the controller's registration, so the configuration of the new node is not needed.
 
 use kr_client::admin::{Nodes, QuorumReplica, QuorumStatus};
-use kr_client::health::{ReplicaState, SILENT_AFTER};
 use kr_client::options::Address;
+use kr_health::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
 use kr_kafka::listener;
 use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
@@ -98,7 +98,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         id,
         directory: row.directory_id.clone(),
         endpoints: row.endpoints.clone(),
-        before: quorum.margin(None),
+        before: FaultTolerance::of(&quorum, None),
     };
     let reviewed = change::review(context, addition.into()).await?;
     let report = Report::of(vec![row]);
@@ -128,7 +128,7 @@ fn directory_of(
     }
     let selected = observers().filter(|observer| given.is_none() || observer.directory == given);
     let (fetching, silent): (Vec<&QuorumReplica>, Vec<_>) =
-        selected.partition(|observer| quorum.progress(observer).state() != ReplicaState::Silent);
+        selected.partition(|observer| ReplicaProgress::of(quorum, observer).state() != ReplicaState::Silent);
     let directories = |observers: &[&QuorumReplica]| {
         let ids: Vec<String> =
             observers.iter().filter_map(|observer| Some(observer.directory?.to_string())).collect();

@@ -7,6 +7,7 @@ mod status;
 
 use kr_client::Route;
 use kr_client::admin::QuorumStatus;
+use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
 
@@ -55,13 +56,16 @@ pub async fn run(command: QuorumCommand, context: &mut Context) -> Result<Exit, 
 
 /// Returns the state of the quorum, or an error if there is none.
 async fn describe_quorum(client: &Client) -> Result<QuorumStatus, CliError> {
-    match client.describe_quorum().await {
-        Err(kr_client::Error::Unsupported { .. }) => {
-            Err(CliError::failed("this cluster has no metadata quorum")
-                .hint("it stores its metadata in ZooKeeper, or is older than Kafka 2.7"))
+    let describe = async {
+        match client.describe_quorum().await {
+            Err(kr_client::Error::Unsupported { .. }) => Ok(None),
+            quorum => quorum.map(Some),
         }
-        quorum => Ok(quorum?),
-    }
+    };
+    lost_quorum::explaining(client, describe).await?.ok_or_else(|| {
+        CliError::failed("this cluster has no metadata quorum")
+            .hint("it stores its metadata in ZooKeeper, or is older than Kafka 2.7")
+    })
 }
 
 /// Advice for a static quorum.

@@ -1,5 +1,6 @@
 //! `kr quorum remove`: removes a voter, and first shows the fault tolerance that remains.
 
+use kr_health::FaultTolerance;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
@@ -57,7 +58,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let directory = voter.directory.ok_or_else(|| {
         CliError::failed(format!("the cluster does not report the metadata directory of voter {id}"))
     })?;
-    let left = quorum.margin(Some(id));
+    let left = FaultTolerance::of(&quorum, Some(id));
     if left.voters == 0 {
         return Err(CliError::new(Kind::Refused, format!("did not remove voter {id}: it is the only voter"))
             .hint("add another voter first, with `kr quorum add`"));

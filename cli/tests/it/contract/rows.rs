@@ -188,6 +188,7 @@ pub const ROWS: &[Row] = &[
     row("copy", Changes, "orders --as copy", "orders nope --as {topic}-copy", "nope --as copy"),
     row("decode", Reads, "__consumer_offsets", "", ""),
     row("doctor", Reads, "--fail-on error", "", ""),
+    row("explain", Reads, "orders", "", "nope"),
     row("feature check", Reads, "--to 4.0", "", ""),
     row("feature deps", Local, "metadata.version=4.1", "", ""),
     row("feature downgrade", LosesData, "metadata.version=26", "", ""),

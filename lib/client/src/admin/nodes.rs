@@ -150,7 +150,7 @@ impl Client {
     }
 
     /// Returns the registered controllers as reported by one controller, without retries.
-    async fn controllers_at(&self, address: &Address) -> Result<Vec<ClusterNode>, Error> {
+    pub async fn controllers_at(&self, address: &Address) -> Result<Vec<ClusterNode>, Error> {
         let build = |_| DescribeClusterRequest::default().with_endpoint_type(CONTROLLERS);
         let answer = self.once(Route::At(address), ConnectionUse::Control, CONTROLLER_WAIT, build).await?;
         let response = answer.response;

@@ -66,7 +66,7 @@ impl Client {
     }
 
     /// Like [`Self::record_times`], for callers whose result is complete without the timestamps.
-    pub(crate) async fn find_record_times(
+    pub async fn find_record_times(
         &self,
         partitions: &BTreeMap<TopicPartition, Offset>,
         isolation: IsolationLevel,

@@ -105,6 +105,20 @@ impl NewPartitions {
 pub type TopicResult<T> = Vec<(String, Result<T, Error>)>;
 
 impl Client {
+    /// Describes a topic; `None` if it does not exist.
+    ///
+    /// # Errors
+    /// The request fails, or the topic may not be described.
+    pub async fn find_topic(&self, name: &str) -> Result<Option<Topic>, Error> {
+        match self.describe_topics(&[name]).await?.pop() {
+            Some((_, Ok(topic))) => Ok(Some(topic)),
+            Some((_, Err(error))) if error.code() != Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => {
+                Err(error)
+            }
+            _ => Ok(None),
+        }
+    }
+
     /// Returns all topics, ascending by name, including internal ones. Records whether some may be hidden.
     pub async fn list_topics(&self) -> Result<Vec<Topic>, Error> {
         let topics = self.visible_topics().await?;

@@ -203,7 +203,7 @@ impl Client {
     }
 
     /// Records the results that were denied. `subject` names the data, as a plural noun.
-    pub(crate) fn note_denials<'a, T: 'a>(
+    pub fn note_denials<'a, T: 'a>(
         &self,
         subject: &'static str,
         results: impl IntoIterator<Item = &'a Result<T, Error>>,

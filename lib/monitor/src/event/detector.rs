@@ -407,6 +407,8 @@ pub fn time_of(seen: &Observation) -> Time {
         Observation::Transactions(seen) => seen.as_of,
         Observation::Rebalances(seen) => seen.as_of,
         Observation::Hidden(seen) => seen.as_of,
+        Observation::GroupSummaries(seen) => seen.as_of,
+        Observation::Nodes(seen) => seen.as_of,
         Observation::UndescribedGroups(seen) => seen.as_of,
     }
 }

@@ -1,4 +1,4 @@
-//! Polls that search for hanging transactions and stuck rebalances, and that check what the user may see. A failure is
+//! Polls that search for hanging transactions and failed nodes, and that check what the user may see. A failure is
 //! part of the result, so that an old finding never stays on the screen.
 
 use std::collections::BTreeSet;
@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use kr_client::Client;
 use kr_client::admin::{GroupListing, Listing, TopicPartition};
-use kr_client::health::{StuckRebalance, Survey};
+use kr_health::Data;
+use kr_health::collect::{self, GroupSurvey, NodeRequest, Survey};
 use kr_wire::ids::NodeId;
 
 use super::convert::{self, no_answer};
@@ -65,7 +66,7 @@ pub async fn transactions(
             }
         }
     }
-    let found = search(client.blocking_transactions(partitions).await, gap);
+    let found = search(collect::blocking_transactions(client, partitions).await, gap);
     Observation::Transactions(ObservedValue::new(found, system_time(), Source::ListOffsets))
 }
 
@@ -81,11 +82,37 @@ pub(super) async fn listed_groups(
     (listed, skipped.first().copied().map(no_answer).or_else(|| Some(convert::gap(&failed.first()?.1))))
 }
 
-/// Searches for rebalances that make no progress. Brokers that are `silent` are not asked.
-pub async fn rebalances(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Observation {
+/// Asks single nodes for the causes of failures.
+pub async fn nodes(client: &Client, request: &NodeRequest) -> Observation {
+    let (facts, errors) = request.send(client).await;
+    let mut gaps =
+        errors.iter().filter(|(data, ..)| *data == Data::LogDirs).map(|(.., error)| convert::gap(error));
+    let gap = gaps.find(|gap| !matches!(gap, UnknownReason::Unsupported(_)));
+    Observation::Nodes(ObservedValue::new((facts, gap), system_time(), Source::Probe))
+}
+
+/// Lists and judges all groups at once, for a command that does not keep polling. Brokers that are `silent` are not asked.
+pub async fn all_groups(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> [Observation; 3] {
     let (listed, gap) = listed_groups(client, brokers, silent).await;
-    let found = search(client.stuck_rebalances(&listed, StuckRebalance::AFTER).await, gap);
-    Observation::Rebalances(ObservedValue::new(found, system_time(), Source::Groups))
+    let names: Vec<String> = listed.iter().map(|group| group.id.clone()).collect();
+    let mut survey = GroupSurvey::new(client, silent);
+    let summaries = survey.summarize(&names).await;
+    let gaps = gap.into_iter().chain(summaries.as_ref().err().map(convert::gap)).collect();
+    let unread = survey.unread.iter().map(|(id, error)| (id.as_str().into(), convert::gap(error))).collect();
+    let now = system_time();
+    [
+        Observation::Groups(ObservedValue::new(
+            (listed.iter().map(convert::group).collect(), gaps),
+            now,
+            Source::Groups,
+        )),
+        Observation::GroupSummaries(ObservedValue::new(
+            summaries.into_iter().flatten().map(Arc::new).collect(),
+            now,
+            Source::Groups,
+        )),
+        Observation::UndescribedGroups(ObservedValue::new(unread, now, Source::Groups)),
+    ]
 }
 
 /// Checks whether topics or groups may be hidden from the user.

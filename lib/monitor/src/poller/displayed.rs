@@ -19,7 +19,7 @@ pub struct DisplayedContent {
     pub sizes: bool,
     /// True if reassignments are displayed.
     pub moves: bool,
-    /// True if alarms are displayed. Requires the searches for hanging transactions and stuck rebalances.
+    /// True if alarms are displayed. Requires the polls of all groups, transactions and nodes.
     pub alarms: bool,
     /// True if the nodes of the development cluster are displayed.
     pub lab: bool,

@@ -1,38 +1,36 @@
-//! Polls that watch groups and judge them with the rules of `kr group explain`. In a small cluster, groups are also
-//! watched while they are not displayed, so that their past is known when the user opens them.
+//! Polls that watch groups and judge them with the rules of `kr group explain`. Every group gets a summary. Displayed
+//! groups also get details, as do all groups of a small cluster, so that their past is known when the user opens them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_client::health::{
-    GroupEvidence, GroupFinding, GroupHistory, GroupObservation, NextRecord, PartitionOwner, PartitionTimes,
-    RecordLookup,
-};
 use kr_client::{Client, Error};
 use kr_collections::{CollectMap as _, OrderBy as _};
+use kr_health::collect;
+use kr_health::collect::RecordLookup;
+use kr_health::{
+    GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict, NextRecord,
+    PartitionOwner, PartitionTimes, is_rebalancing,
+};
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::convert;
+use super::turns::{self, Urgency, Waiting};
 use crate::clock::system_time;
 use crate::snapshot::{
     Group, GroupDetail, GroupReport, Observation, ObservedValue, PartitionReport, ReportedFinding,
-    ReportedOwner, Source, UnknownReason,
+    ReportedOwner, Source, Time, UnknownReason,
 };
 
-/// Maximum number of groups that are watched while they are not displayed.
-const OTHER_GROUPS_MAX: usize = 50;
-
-/// Number of partitions after which no further such group is watched.
-const OTHER_PARTITIONS_MAX: usize = 5_000;
-
-/// Number of partitions that a group is assumed to consume before its first observation.
-const ASSUMED_PARTITIONS: usize = 100;
-
+/// Maximum number of groups in a cluster in which all get details.
+const DETAILED_GROUPS_MAX: usize = 50;
+/// Maximum number of partitions of such a group.
+const DETAILED_PARTITIONS_MAX: usize = 1_000;
 /// Limits for reading the timestamps of unread records in one poll.
-const RECORDS: RecordLookup = RecordLookup { reads_all: true, rounds: 3, bytes: 512 * 1024 };
+const RECORDS: RecordLookup = RecordLookup { rounds: 3, bytes: 512 * 1024 };
 
 /// Maximum time for these reads. The lag in records must not wait for a slow disk.
 const RECORDS_WAIT: Duration = Duration::from_millis(1_500);
@@ -43,10 +41,19 @@ type Histories = BTreeMap<Arc<str>, GroupHistory>;
 /// State that the polls of groups share.
 #[derive(Debug, Default)]
 pub(super) struct GroupWatch {
+    /// Groups in the order of their ids.
     listed: Vec<Group>,
     /// Reason why topics, and with them committed offsets, may be hidden from the user.
     hidden: Option<Arc<str>>,
-    histories: Histories,
+    watched: BTreeMap<Arc<str>, WatchedGroup>,
+}
+
+#[derive(Debug, Default)]
+struct WatchedGroup {
+    history: GroupHistory,
+    /// Time of the last attempt to measure it.
+    asked: Time,
+    urgency: Urgency,
 }
 
 impl GroupWatch {
@@ -62,6 +69,8 @@ impl GroupWatch {
                 groups.extend(
                     self.listed.drain(..).filter(is_missed).map(|group| Group { state: None, ..group }),
                 );
+                groups.order_by(|one, other| one.id.cmp(&other.id));
+                self.watched.retain(|id, _| find(groups, id).is_some());
                 self.listed.clone_from(groups);
             }
             Observation::Hidden(seen) => self.hidden.clone_from(&seen.value.topics),
@@ -69,28 +78,53 @@ impl GroupWatch {
         }
     }
 
-    /// Returns the groups to watch besides the `displayed` ones. Those with members come first.
-    pub(super) fn others(&self, displayed: &[Arc<str>]) -> Vec<Arc<str>> {
-        let mut others: Vec<&Group> =
-            self.listed.iter().filter(|group| !displayed.contains(&group.id)).collect();
-        others.order_by_key(|group| (group.state.as_deref() == Some("Empty"), &group.id));
-        let mut partitions = 0;
-        let has_room = |group: &&Group| {
-            let latest = self.histories.get(&group.id).and_then(GroupHistory::latest);
-            let has_room = partitions < OTHER_PARTITIONS_MAX;
-            partitions += latest.map_or(ASSUMED_PARTITIONS, |latest| latest.positions.len());
-            has_room
-        };
-        others.into_iter().take(OTHER_GROUPS_MAX).take_while(has_room).map(|group| group.id.clone()).collect()
+    /// Returns true if any group is listed.
+    pub(super) fn has_groups(&self) -> bool {
+        !self.listed.is_empty()
+    }
+
+    /// Returns the groups to measure next besides the `displayed` ones.
+    pub(super) fn next_turn(&mut self, displayed: &[Arc<str>], now: Time) -> Vec<Arc<str>> {
+        let others = self.listed.iter().filter(|group| !displayed.contains(&group.id)).map(|group| {
+            let watched = self.watched.get(&group.id);
+            let is_listed_as_rebalancing = group.state.as_deref().is_some_and(is_rebalancing);
+            Waiting {
+                id: &group.id,
+                // The clock may have been set back.
+                waited_ms: watched.map_or(i64::MAX, |watched| (now.0 - watched.asked.0).abs()),
+                partitions: watched.and_then(|watched| watched.history.partitions()),
+                urgency: if is_listed_as_rebalancing {
+                    Urgency::Unsettled
+                } else {
+                    watched.map(|watched| watched.urgency).unwrap_or_default()
+                },
+            }
+        });
+        let turn = turns::next(others.collect());
+        for id in &turn {
+            let watched = self.watched.entry(Arc::clone(id)).or_default();
+            (watched.asked, watched.urgency) = (now, Urgency::Usual);
+        }
+        turn
     }
 
     /// Prepares a poll of these groups. Brokers that are `silent` are not asked.
-    pub(super) fn request(&self, ids: &[Arc<str>], silent: BTreeSet<NodeId>) -> GroupRequest {
-        let mut request = GroupRequest { silent, hidden: self.hidden.clone(), ..GroupRequest::default() };
+    pub(super) fn request(
+        &self,
+        ids: &[Arc<str>],
+        silent: BTreeSet<NodeId>,
+        is_displayed: bool,
+    ) -> GroupRequest {
+        let detailed_up_to = match is_displayed {
+            true => Some(usize::MAX),
+            false => Some(DETAILED_PARTITIONS_MAX).filter(|_| self.listed.len() <= DETAILED_GROUPS_MAX),
+        };
+        let mut request =
+            GroupRequest { silent, hidden: self.hidden.clone(), detailed_up_to, ..GroupRequest::default() };
         for id in ids {
-            let history = self.histories.get(id).cloned().unwrap_or_default();
-            let listed = self.listed.iter().find(|group| group.id == *id).map(|group| group.coordinator);
-            let coordinator = listed.or_else(|| history.latest()?.group.coordinator);
+            let history = self.watched.get(id).map(|watched| watched.history.clone()).unwrap_or_default();
+            let coordinator =
+                find(&self.listed, id).map(|group| group.coordinator).or_else(|| history.coordinator());
             // One frozen coordinator would delay the groups of all others.
             if let Some(broker) = coordinator.filter(|broker| request.silent.contains(broker)) {
                 let reason = format!("its coordinator, broker {broker}, does not answer");
@@ -102,20 +136,40 @@ impl GroupWatch {
         request
     }
 
-    /// Keeps the histories of a poll, and drops those that have ended. Returns the observations to report.
-    pub(super) fn learn(&mut self, poll: GroupPoll) -> [Observation; 2] {
-        let now = poll.reports.as_of;
-        self.histories.extend(poll.histories);
-        self.histories.retain(|_, history| history.before(now.0).is_some());
-        let undescribed = ObservedValue::new(poll.undescribed, now, Source::Groups);
-        [Observation::GroupReports(poll.reports), Observation::UndescribedGroups(undescribed)]
+    /// Keeps the histories of a poll. Returns the observations to report.
+    pub(super) fn learn(&mut self, mut poll: GroupPoll) -> Vec<Observation> {
+        for summary in &poll.summaries {
+            let history = poll.histories.remove(&summary.id).unwrap_or_default();
+            let urgency = match summary.verdict {
+                _ if history.is_unsettled() => Urgency::Unsettled,
+                GroupVerdict::Measuring => Urgency::Undecided(summary.lag().at_least().unwrap_or(0)),
+                _ => Urgency::Usual,
+            };
+            self.watched.insert(Arc::clone(&summary.id), WatchedGroup { history, asked: poll.at, urgency });
+        }
+        let GroupPoll { at, reports, summaries, undescribed, .. } = poll;
+        let seen = [
+            (!reports.is_empty())
+                .then(|| Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups))),
+            (!summaries.is_empty())
+                .then(|| Observation::GroupSummaries(ObservedValue::new(summaries, at, Source::Groups))),
+            (!undescribed.is_empty())
+                .then(|| Observation::UndescribedGroups(ObservedValue::new(undescribed, at, Source::Groups))),
+        ];
+        seen.into_iter().flatten().collect()
     }
+}
+
+fn find<'a>(listed: &'a [Group], id: &Arc<str>) -> Option<&'a Group> {
+    listed.binary_search_by(|group| group.id.cmp(id)).ok().map(|index| &listed[index])
 }
 
 /// Input of a poll of groups.
 #[derive(Debug, Default)]
 pub(super) struct GroupRequest {
     histories: Histories,
+    /// Maximum number of partitions of a group that gets details; `None` if no group does.
+    detailed_up_to: Option<usize>,
     skipped: Vec<(Arc<str>, UnknownReason)>,
     silent: BTreeSet<NodeId>,
     hidden: Option<Arc<str>>,
@@ -125,41 +179,46 @@ pub(super) struct GroupRequest {
 #[derive(Debug)]
 pub(super) struct GroupPoll {
     histories: Histories,
-    reports: ObservedValue<Vec<(GroupDetail, Option<GroupReport>)>>,
+    at: Time,
+    reports: Vec<(GroupDetail, Option<GroupReport>)>,
+    summaries: Vec<Arc<GroupSummary>>,
     undescribed: Vec<(Arc<str>, UnknownReason)>,
 }
 
 impl GroupRequest {
     /// Observes and judges the groups.
     pub(super) async fn send(self, client: &Client) -> Result<GroupPoll, Error> {
-        let Self { mut histories, skipped: mut undescribed, silent, hidden } = self;
+        let Self { mut histories, skipped: mut undescribed, silent, hidden, detailed_up_to } = self;
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
-        let groups = client.group_positions(&names, &silent).await?;
+        let groups = collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
         let (mut reports, mut observations) = (Vec::new(), Vec::new());
         for (id, found) in groups {
             match found {
                 Ok((group, Ok(positions))) => {
                     let previous = histories.get(id.as_str()).and_then(|history| history.before(now.0));
-                    observations.push(GroupObservation::new(now.0, group, positions, previous));
+                    observations.push(GroupObservation::new(now.0, group, positions, previous.as_ref()));
                 }
-                Ok((group, Err(error))) => {
+                Ok((group, Err(error))) if detailed_up_to == Some(usize::MAX) => {
                     reports.push((convert::group_detail(group, Err(convert::gap(&error))), None));
                 }
-                Err(error) => undescribed.push((id.into(), convert::gap(&error))),
+                Ok((_, Err(error))) | Err(error) => undescribed.push((id.into(), convert::gap(&error))),
             }
         }
         let mut borrowed: Vec<&mut GroupObservation> = observations.iter_mut().collect();
         // Without the timestamps, the time lag is a lower bound.
-        let _ = timeout(RECORDS_WAIT, client.read_next_records(&mut borrowed, RECORDS)).await;
+        let _ = timeout(RECORDS_WAIT, collect::read_next_records(client, &mut borrowed, RECORDS)).await;
         let judge = |seen: GroupObservation| {
             let evidence = histories.entry(seen.group.id.as_str().into()).or_default().add(seen);
             GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }
         };
         let mut cases: Vec<GroupEvidence> = observations.into_iter().map(judge).collect();
-        client.add_group_facts(&mut cases).await;
-        reports.extend(cases.into_iter().map(report));
-        Ok(GroupPoll { histories, reports: ObservedValue::new(reports, now, Source::Groups), undescribed })
+        collect::add_group_facts(client, &mut cases).await;
+        let summaries = cases.iter().map(|case| Arc::new(case.summary())).collect();
+        reports.extend(
+            cases.into_iter().filter(|case| Some(case.second.positions.len()) <= detailed_up_to).map(report),
+        );
+        Ok(GroupPoll { histories, at: now, reports, summaries, undescribed })
     }
 }
 
@@ -218,11 +277,15 @@ mod tests {
     }
 
     #[test]
-    fn groups_with_members_are_watched_first_and_only_a_limited_number() {
-        let states = |number| (format!("g{number:03}"), if number < 100 { "Empty" } else { "Stable" });
-        let others = watch(&(0..103).map(states).collect::<Vec<_>>()).others(&["g101".into()]);
-        assert_eq!(others.len(), OTHER_GROUPS_MAX);
-        assert_eq!(others[..3], ["g100".into(), "g102".into(), "g000".into()]);
+    fn each_group_that_is_not_displayed_gets_one_turn_until_it_is_deleted() {
+        let mut watch =
+            watch(&(0..120).map(|number| (format!("g{number:03}"), "Stable")).collect::<Vec<_>>());
+        let taken: Vec<_> =
+            (0..5).flat_map(|second| watch.next_turn(&["g101".into()], Time(second * 1_000))).collect();
+        assert_eq!((taken.len(), watch.watched.len()), (119, 119));
+        let mut none = Observation::Groups(ObservedValue::new(Default::default(), Time(0), Source::Groups));
+        watch.observe(&mut none, &BTreeSet::new());
+        assert!(watch.watched.is_empty());
     }
 
     #[test]
@@ -246,9 +309,9 @@ mod tests {
             let group =
                 GroupDescription { coordinator: Some(NodeId(coordinator)), ..GroupDescription::default() };
             let seen = GroupObservation::new(0, group, Positions::new(), None);
-            watch.histories.entry(id.into()).or_default().add(seen);
+            watch.watched.entry(id.into()).or_default().history.add(seen);
         }
-        let request = watch.request(&["a".into(), "b".into()], [NodeId(2)].into());
+        let request = watch.request(&["a".into(), "b".into()], [NodeId(2)].into(), true);
         assert_eq!(request.histories.keys().map(|id| &**id).collect::<Vec<_>>(), ["a"]);
         assert_eq!(request.skipped[0].1.to_string(), "its coordinator, broker 2, does not answer");
     }

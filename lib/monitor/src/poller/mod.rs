@@ -18,6 +18,7 @@ pub mod displayed;
 mod exact;
 pub mod groups;
 pub mod hedge;
+mod nodes;
 pub mod observer;
 mod polls;
 pub mod requests;
@@ -27,6 +28,7 @@ mod throughput;
 mod throughput_scan;
 mod topic_configs;
 mod traffic;
+mod turns;
 mod unrecorded;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -53,6 +55,7 @@ use diagnosis::TransactionScan;
 use displayed::DisplayedContent;
 use groups::{GroupPoll, GroupWatch};
 use hedge::Hedges;
+use nodes::NodeWatch;
 use observer::NonTopicState;
 use polls::PollInput;
 use requests::EndOffsetsRequest;
@@ -144,7 +147,10 @@ pub async fn run(
             },
             Some(answer) = answers.recv() => poller.answered(answer).await,
             Some(news) = log.recv(), if observer.is_some() => poller.handle_log_message(news).await,
-            _ = second.tick() => poller.report_traffic().await,
+            _ = second.tick() => {
+                poller.schedule_nodes();
+                poller.report_traffic().await
+            }
             () = sleep_until(deadline) => true,
         };
         if !goes_on {
@@ -250,6 +256,7 @@ struct Poller {
     throughput: ThroughputScan,
     hedges: Hedges,
     groups: GroupWatch,
+    nodes: NodeWatch,
     needs_log: bool,
     is_exact: bool,
     from_log: Option<NonTopicState>,
@@ -300,6 +307,7 @@ impl Poller {
             throughput: ThroughputScan::default(),
             hedges: Hedges::default(),
             groups: GroupWatch::default(),
+            nodes: NodeWatch::default(),
             needs_log: options.needs_log,
             is_exact: false,
             from_log: None,
@@ -396,6 +404,7 @@ impl Poller {
             measured,
             hedges: self.hedges.clone(),
             groups: self.group_request(poll_task),
+            nodes: if poll_task == PollTask::Nodes { self.node_request() } else { Default::default() },
             job,
             led,
             latest,
@@ -404,16 +413,20 @@ impl Poller {
         .ask(poll_task)
     }
 
-    fn group_request(&self, poll_task: PollTask) -> groups::GroupRequest {
+    fn group_request(&mut self, poll_task: PollTask) -> groups::GroupRequest {
         let ids = match poll_task {
             PollTask::GroupDetails => self.focus.groups.clone(),
-            PollTask::OtherGroups => self.groups.others(&self.focus.groups),
+            PollTask::OtherGroups => self.groups.next_turn(&self.focus.groups, system_time()),
             _ => return groups::GroupRequest::default(),
         };
         // A fenced broker stays silent, but others have taken over its groups and partitions.
         let brokers = self.cluster.iter().flat_map(|cluster| &cluster.brokers);
         let in_service = brokers.filter(|broker| !broker.is_fenced).map(|broker| broker.id);
-        self.groups.request(&ids, in_service.filter(|id| self.silent.contains(id)).collect())
+        self.groups.request(
+            &ids,
+            in_service.filter(|id| self.silent.contains(id)).collect(),
+            poll_task == PollTask::GroupDetails,
+        )
     }
 
     fn latest_epoch(&self, topic_partition: &TopicPartition) -> Option<LeaderEpoch> {
@@ -477,7 +490,7 @@ impl Poller {
             PollTask::Ends | PollTask::Throughput | PollTask::Readers | PollTask::TransactionList => {
                 brokers.saturating_mul(2).min(20)
             }
-            PollTask::GroupList => brokers.min(20),
+            PollTask::GroupList | PollTask::Nodes => brokers.min(20),
             PollTask::GroupDetails | PollTask::OtherGroups => 3,
             PollTask::Shape => 2,
             _ => 1,
@@ -496,12 +509,12 @@ impl Poller {
         want(PollTask::Ends, !focus.partitions.is_empty());
         want(PollTask::Elr, !focus.partitions.is_empty());
         want(PollTask::Moves, focus.moves && !self.is_exact);
-        let watches_groups = focus.alarms && self.infer.known_state().has_all_topics && self.polls.is_small();
+        let watches_groups = focus.alarms && self.infer.known_state().has_all_topics;
         want(PollTask::GroupList, focus.group_list || watches_groups);
-        want(PollTask::OtherGroups, watches_groups && !self.groups.others(&focus.groups).is_empty());
+        want(PollTask::OtherGroups, watches_groups && self.groups.has_groups());
         want(PollTask::GroupDetails, !focus.groups.is_empty());
         want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
-        want(PollTask::Rebalances, focus.alarms && !ids.is_empty());
+        want(PollTask::Nodes, focus.alarms && self.cluster.is_some());
         want(PollTask::Hidden, true);
         want(PollTask::Throughput, !focus.measured.is_empty() || focus.measures_all);
         want(PollTask::EffectiveConfigs, focus.configured.is_some());

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::{Address, Client, Error};
+use kr_client::{Client, Error};
+use kr_health::collect::NodeRequest;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use super::groups::GroupRequest;
@@ -37,6 +38,7 @@ pub(super) struct PollInput {
     pub(super) measured: ThroughputRequest,
     pub(super) hedges: Hedges,
     pub(super) groups: GroupRequest,
+    pub(super) nodes: NodeRequest,
     pub(super) job: Option<DataRequest>,
     pub(super) led: BTreeMap<LeaderEpoch, Option<NodeId>>,
     pub(super) latest: Option<LeaderEpoch>,
@@ -85,8 +87,10 @@ impl PollInput {
             PollTask::Transactions => {
                 seen(diagnosis::transactions(&self.client, &self.searched, &self.silent).await)
             }
-            PollTask::Rebalances => {
-                seen(diagnosis::rebalances(&self.client, &self.known, &self.silent).await)
+            PollTask::Nodes => {
+                // Later polls then avoid a broker that is cut off from the controllers.
+                let select_broker = async { self.nodes.is_quorum_lost || self.client.catch_up(&[]).await };
+                seen(tokio::join!(diagnosis::nodes(&self.client, &self.nodes), select_broker).0)
             }
             PollTask::Hidden => seen(diagnosis::hidden(&self.client).await),
             PollTask::Disks(id) => {
@@ -163,8 +167,9 @@ async fn run_job(
         DataRequest::Reach(id) => {
             // Brokers report only live brokers. The address of a lost one is known from earlier responses.
             let address = client.view().broker(id).map(|broker| broker.address.clone());
-            let address =
-                address.or_else(|| known.iter().find(|broker| broker.id == id).and_then(address_of));
+            let address = address.or_else(|| {
+                known.iter().find(|broker| broker.id == id).and_then(|broker| broker.address.parse().ok())
+            });
             let reach = match address {
                 Some(address) => {
                     let is_here = matches!(address.host.as_str(), "127.0.0.1" | "::1" | "localhost");
@@ -186,10 +191,4 @@ async fn run_job(
             Ok(PollResult::Minimums(requests::configs(client, &topics, minimum).await?))
         }
     }
-}
-
-/// Parses `host:port`, with brackets around an IPv6 address.
-fn address_of(broker: &Broker) -> Option<Address> {
-    let (host, port) = broker.address.rsplit_once(':')?;
-    Some(Address { host: host.trim_matches(['[', ']']).to_owned(), port: port.parse().ok()? })
 }

@@ -2,14 +2,14 @@
 //! retries, because polls are repeated anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
-use kr_client::connection::probe::{self, Step};
 use kr_client::{Address, Client, Error, Route, Topics};
 use kr_collections::OrderBy as _;
+use kr_health::collect::probe_broker;
+use kr_health::nodes::Process;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::MetadataResponse;
@@ -353,27 +353,12 @@ async fn epoch_starts(
 
 /// Tests a connection from this machine.
 pub async fn test_connection(client: &Client, address: &Address, wait: Duration) -> Reachability {
-    let mut options = client.options().clone();
-    options.connect_timeout = wait;
-    options.request_timeout = wait;
-    options.timeout = wait;
     let began = Instant::now();
-    let Ok(found) = timeout(wait * 2, probe::probe(address, &options)).await else {
-        return Reachability::Stuck(began.elapsed());
-    };
-    match found.failure() {
-        None => Reachability::Answers(began.elapsed()),
-        Some((Step::Tcp, Error::Connect { source, .. }))
-            if source.kind() == io::ErrorKind::ConnectionRefused =>
-        {
-            Reachability::Refused
-        }
-        Some((Step::Tcp, Error::Connect { source, .. })) if source.kind() == io::ErrorKind::TimedOut => {
-            Reachability::Silent(began.elapsed())
-        }
-        Some((_, Error::NoAnswer { .. })) => Reachability::Stuck(began.elapsed()),
-        Some((step, error)) => {
-            Reachability::Failed(format!("{}: {}", step.name(), convert::chain(error)).into())
-        }
+    match probe_broker(client, address, wait).await {
+        Process::Running => Reachability::Answers(began.elapsed()),
+        Process::Down => Reachability::Refused,
+        Process::NoRoute => Reachability::Silent(began.elapsed()),
+        Process::Frozen => Reachability::Stuck(began.elapsed()),
+        Process::Unreachable(why) => Reachability::Failed(why.into()),
     }
 }

@@ -1,6 +1,7 @@
 //! Processes the results of polls: reports observations and failures, and adjusts the schedule to the
 //! changes that they reveal.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_client::Error;
@@ -29,15 +30,9 @@ const LEADER_CHANGES_MAX: usize = 200_000;
 impl Poller {
     pub(super) async fn learned(&mut self, learned: PollResult) -> bool {
         match learned {
-            PollResult::Observations(seen) => {
-                for observation in seen {
-                    if !self.report_observation(observation).await {
-                        return false;
-                    }
-                }
-                true
-            }
+            PollResult::Observations(seen) => self.report_observations(seen).await,
             PollResult::Quorum(status) => {
+                (self.nodes.quorum, self.nodes.is_quorum_silent) = ((*status).clone().ok(), false);
                 let quorum = status.map(|status| convert::quorum(&status));
                 if let Ok(known) = &quorum
                     && let Some(high_watermark) = known.high_watermark
@@ -66,8 +61,8 @@ impl Poller {
                 .await
             }
             PollResult::Groups(poll) => {
-                let [reports, undescribed] = self.groups.learn(poll);
-                self.report_observation(reports).await && self.report_observation(undescribed).await
+                let seen = self.groups.learn(poll);
+                self.report_observations(seen).await
             }
             PollResult::Throughput(at, request, logs) => {
                 let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
@@ -83,6 +78,15 @@ impl Poller {
                 self.sender.send(ClusterUpdate::Observed(seen)).await.is_ok()
             }
         }
+    }
+
+    async fn report_observations(&mut self, seen: Vec<Observation>) -> bool {
+        for observation in seen {
+            if !self.report_observation(observation).await {
+                return false;
+            }
+        }
+        true
     }
 
     /// In ZooKeeper mode, every Metadata response contains the controller. If it changed, the brokers are polled at
@@ -111,6 +115,10 @@ impl Poller {
             Observation::Transactions(seen) => {
                 self.scan.suspects =
                     seen.value.found.iter().map(|found| found.topic_partition.topic.clone()).collect();
+            }
+            Observation::Groups(seen) => {
+                let listed: BTreeSet<&str> = seen.value.0.iter().map(|group| &*group.id).collect();
+                self.client.retain_groups(|id| listed.contains(id));
             }
             Observation::Ends(seen) => self.fill_starts(&mut seen.value),
             Observation::Configs(seen) => {
@@ -225,6 +233,7 @@ impl Poller {
 
     pub(super) async fn failed(&mut self, poll_task: PollTask, error: &Error) -> bool {
         let (purpose, node) = subject(poll_task);
+        self.nodes.is_quorum_silent |= poll_task == PollTask::Quorum;
         let text = convert::chain(error);
         let is_total = matches!(error, Error::NoBroker { .. });
         if is_total {
@@ -242,7 +251,7 @@ impl Poller {
 fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
     match poll_task {
         PollTask::Quorum => (Purpose::Quorum, None),
-        PollTask::Once(_) | PollTask::Transactions | PollTask::Rebalances | PollTask::Hidden => {
+        PollTask::Once(_) | PollTask::Transactions | PollTask::Nodes | PollTask::Hidden => {
             (Purpose::Other, None)
         }
         // These report their failures as results.

@@ -20,9 +20,9 @@
 //!  7     Readers                       15 s (small cluster), 60 s (large), while a topic is shown
 //!  7     GroupDetails, GroupList       5 s, 10 s
 //!  7     Transactions                  10 s, for the next 5,000 partitions
-//!  7     Rebalances                    10 s (small cluster), 60 s (large)
+//!  7     Nodes                         5 s while a node is missing, otherwise 30 s
 //!  7     Hidden                        60 s
-//!  8     OtherGroups                   10 s (small cluster only)
+//!  8     OtherGroups                   1 s, for the groups whose turn it is
 //!  8     Disks                         60 s, while sizes are shown
 //! ```
 
@@ -69,7 +69,7 @@ pub enum PollTask {
     Configs,
     /// Details of the displayed groups.
     GroupDetails,
-    /// Details of some groups that are not displayed.
+    /// Groups that are not displayed, in turns.
     OtherGroups,
     /// List of all groups.
     GroupList,
@@ -77,8 +77,8 @@ pub enum PollTask {
     Disks(NodeId),
     /// Search for hanging transactions.
     Transactions,
-    /// Search for stuck rebalances.
-    Rebalances,
+    /// Processes, disks and quorums of single nodes.
+    Nodes,
     /// Check for topics and groups that are hidden from the user.
     Hidden,
     /// Offsets and sizes of the displayed topics.
@@ -104,7 +104,7 @@ impl PollTask {
             Self::Full => 4,
             Self::FocusTopics | Self::Ends => 5,
             Self::Elr | Self::Moves | Self::Configs => 6,
-            Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Rebalances | Self::Hidden => 7,
+            Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Nodes | Self::Hidden => 7,
             Self::EffectiveConfigs | Self::TransactionList | Self::Acls => 6,
             Self::Throughput | Self::Readers => 7,
             Self::Disks(_) | Self::OtherGroups => 8,
@@ -127,12 +127,12 @@ impl PollTask {
 
     fn pace(self, state: &PollPace) -> Duration {
         let seconds = match self {
-            Self::Quorum | Self::FocusTopics | Self::Ends => 1,
+            Self::Quorum | Self::FocusTopics | Self::Ends | Self::OtherGroups => 1,
             Self::Pulse(_) => 2,
             Self::Shape | Self::Elr | Self::Moves | Self::GroupDetails => 5,
-            Self::GroupList | Self::OtherGroups | Self::Transactions => 10,
-            Self::Rebalances if state.partitions <= SMALL => 10,
-            Self::Disks(_) | Self::Rebalances | Self::Hidden => 60,
+            Self::GroupList | Self::Transactions => 10,
+            Self::Nodes => 30,
+            Self::Disks(_) | Self::Hidden => 60,
             Self::Configs if state.is_exact => 300,
             Self::Configs => 10,
             Self::Throughput => 2,
@@ -295,11 +295,6 @@ impl PollSchedule {
     /// Sets the number of partitions in the cluster.
     pub fn set_partitions(&mut self, partitions: usize) {
         self.pace.partitions = partitions;
-    }
-
-    /// Returns true if the cluster is small enough to poll data that is not displayed.
-    pub fn is_small(&self) -> bool {
-        self.pace.partitions <= SMALL
     }
 
     /// Sets whether the metadata log is followed, so that metadata is polled rarely.

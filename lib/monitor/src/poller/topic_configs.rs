@@ -144,6 +144,11 @@ impl TopicConfigs {
         }
     }
 
+    /// Returns the topics that lack in-sync replicas.
+    pub fn unhealthy(&self) -> impl Iterator<Item = &str> {
+        self.ill.iter().map(|topic| &**topic)
+    }
+
     /// Returns true if brokers may still return an old default.
     pub fn is_settling(&self, now: Mono) -> bool {
         now < self.settled

@@ -17,7 +17,7 @@ use crate::lab::Lab;
 use crate::recording::RecordedMessage;
 use crate::recording::playback::{PlaybackPosition, PlaybackState};
 use crate::snapshot::Time;
-use crate::state::diagnosis::Diagnosis;
+use crate::state::diagnosis::{Diagnosis, Watched};
 
 /// Minimum size of the data between two bases.
 const BASE_BYTES: usize = 64 * 1024;
@@ -241,6 +241,12 @@ impl RecordingBuffer {
         if *self.state.cluster_state.diagnosis != Diagnosis::default() {
             let diagnosis = RecordedEntry::Diagnosis(Box::new((*self.state.cluster_state.diagnosis).clone()));
             stored::write(&(0_i64, diagnosis), &mut self.scratch);
+        }
+        if self.state.cluster_state.watched != Watched::default() {
+            stored::write(
+                &(0_i64, RecordedEntry::Watched(self.state.cluster_state.watched.clone())),
+                &mut self.scratch,
+            );
         }
         let analyses = self.state.cluster_state.group_analyses();
         if !analyses.is_empty() {

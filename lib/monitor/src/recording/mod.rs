@@ -34,7 +34,7 @@ use crate::lab::report::Report;
 use crate::lab::{Fault, Lab, Node};
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
-use crate::state::diagnosis::Diagnosis;
+use crate::state::diagnosis::{Diagnosis, Watched};
 use crate::state::topic_summary::TopicEntry;
 use crate::state::{ClusterState, GroupAnalysis};
 use crate::stored_as::ErrFirst;
@@ -156,6 +156,8 @@ enum RecordedEntry {
     Diagnosis(Box<Diagnosis>),
     /// Reports about groups by their ids; follows a base frame if there are any.
     GroupAnalyses(Vec<(Arc<str>, GroupAnalysis)>),
+    /// Summaries of groups and answers of nodes; follows a base frame if there are any.
+    Watched(Watched),
 }
 
 impl RecordedEntry {
@@ -193,7 +195,9 @@ impl RecordedEntry {
     /// not messages.
     fn into_msg(self, cluster: &ClusterState) -> Option<RecordedMessage> {
         let update = match self {
-            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) | Self::GroupAnalyses(_) => return None,
+            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) | Self::GroupAnalyses(_) | Self::Watched(_) => {
+                return None;
+            }
             Self::Tick(time) => return Some(RecordedMessage::Tick(time)),
             Self::Key(key) => return Some(RecordedMessage::Key(key)),
             Self::Mouse(mouse) => return Some(RecordedMessage::Mouse(mouse)),

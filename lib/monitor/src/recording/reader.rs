@@ -114,6 +114,7 @@ impl RecordingReader {
                 Some((_, RecordedEntry::Diagnosis(found))) => {
                     self.state.cluster_state.diagnosis = (*found).into()
                 }
+                Some((_, RecordedEntry::Watched(watched))) => self.state.cluster_state.watched = watched,
                 Some((_, RecordedEntry::GroupAnalyses(analyses))) => {
                     self.state.cluster_state.restore_group_analyses(analyses);
                 }

@@ -113,7 +113,7 @@ impl<'de> Deserialize<'de> for TopicColumns {
 #[cfg(test)]
 mod tests {
     use kr_client::admin::TopicPartition;
-    use kr_client::health::{BlockingTransaction, GroupVerdict, Since, StuckRebalance};
+    use kr_health::{BlockingTransaction, GroupVerdict, Since, StuckRebalance};
     use kr_wire::ids::PartitionId;
 
     use super::*;
@@ -123,7 +123,7 @@ mod tests {
         GroupReport, HiddenLists, PartitionReport, ReportedFinding, ReportedOwner, Search, UnknownReason,
     };
     use crate::state::GroupAnalysis;
-    use crate::state::diagnosis::Diagnosis;
+    use crate::state::diagnosis::{CachedCauses, Diagnosis, Watched};
 
     /// Entries with random values in the format of release 0.1. Together they contain every field and every variant.
     const ENTRIES: &[u8] = include_bytes!("testdata/entries-0.1.bin");
@@ -131,7 +131,12 @@ mod tests {
     #[test]
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
-        let unrecorded = format!(", unrecorded: {:?}", Unrecorded::default());
+        let unrecorded = format!(
+            ", watched: {:?}, cached_causes: {:?}, unrecorded: {:?}",
+            Watched::default(),
+            CachedCauses::default(),
+            Unrecorded::default()
+        );
         while !input.is_empty() {
             let entry: RecordedEntry = read(&mut input).unwrap();
             write(&entry, &mut written);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_client::health::{GroupVerdict, Since, StuckRebalance};
+use kr_health::{GroupVerdict, Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
 /// Judgement of a group by the rules of `kr group explain`, at the time of its details.
@@ -25,7 +25,7 @@ pub struct GroupReport {
     pub time_gap: Option<Arc<str>>,
 }
 
-/// Stored form of a [`kr_client::health::GroupFinding`].
+/// Stored form of a [`kr_health::GroupFinding`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedFinding {
     /// True if the group is not consuming as it should.
@@ -53,7 +53,7 @@ pub struct PartitionReport {
     pub unread_since: Option<Since>,
 }
 
-/// Stored form of a [`kr_client::health::PartitionOwner`].
+/// Stored form of a [`kr_health::PartitionOwner`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedOwner {
     /// Index of the member in the details of the group.

@@ -21,7 +21,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{LogRange, TopicPartition};
-use kr_client::health::{BlockingTransaction, StuckRebalance};
+use kr_health::nodes::{NodeFacts, Process};
+use kr_health::{BlockingTransaction, GroupSummary, StuckRebalance};
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_with::de::DeserializeAsWrap;
@@ -217,6 +218,19 @@ pub enum Reachability {
     Stuck(Duration),
     /// Another error, such as DNS, TLS or authentication.
     Failed(Arc<str>),
+}
+
+impl Reachability {
+    /// Returns the state of the process.
+    pub fn process(&self) -> Process {
+        match self {
+            Self::Answers(_) => Process::Running,
+            Self::Refused => Process::Down,
+            Self::Silent(_) => Process::NoRoute,
+            Self::Stuck(_) => Process::Frozen,
+            Self::Failed(why) => Process::Unreachable(why.to_string()),
+        }
+    }
 }
 
 /// State of the metadata quorum.
@@ -480,7 +494,7 @@ pub enum Observation {
     LeaderTerm(ObservedValue<(NodeId, LeaderEpoch)>),
     /// All known transactions that hang or may hang.
     Transactions(ObservedValue<Search<BlockingTransaction>>),
-    /// All rebalances that make no progress.
+    /// All rebalances that make no progress, in recordings of earlier releases.
     Rebalances(ObservedValue<Search<StuckRebalance>>),
     /// Lists that may be incomplete for this user.
     Hidden(ObservedValue<HiddenLists>),
@@ -488,4 +502,8 @@ pub enum Observation {
     UndescribedGroups(ObservedValue<Vec<(Arc<str>, UnknownReason)>>),
     /// Details of some groups, with a report if their offsets are known; others keep their previous ones.
     GroupReports(ObservedValue<Vec<(GroupDetail, Option<GroupReport>)>>),
+    /// Summaries of some groups; others keep their previous ones.
+    GroupSummaries(ObservedValue<Vec<Arc<GroupSummary>>>),
+    /// Answers of single nodes, and the reason why failed disks may be missing.
+    Nodes(ObservedValue<(NodeFacts, Option<UnknownReason>)>),
 }

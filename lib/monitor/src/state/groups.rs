@@ -1,12 +1,13 @@
 //! Details of groups over time, and the facts about a group that several responses report. Lists, pages and
 //! alarms take them from here, so that they agree.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
-use kr_client::health::{Since, StuckRebalance};
 use kr_collections::OrderBy as _;
+use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
 use super::age::DETAILS_CURRENT;
@@ -16,6 +17,9 @@ use crate::snapshot::{Group, GroupDetail, GroupOffset, GroupReport, ObservedValu
 
 /// Minimum time between two samples. Groups are polled again whenever the screen scrolls.
 pub const SAMPLE_INTERVAL: Duration = Duration::from_secs(3);
+
+/// Time for which the summary of a group counts. In a large cluster, its turns can be minutes apart.
+const SUMMARY_CURRENT: Duration = Duration::from_secs(600);
 
 /// Details of a group with its lag over time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,19 +104,71 @@ impl ClusterState {
         described.or_else(|| self.listed_group(id)?.state.as_deref())
     }
 
-    /// Returns the rebalance of a group if it is stuck, according to its report or to the search through all groups.
+    /// Returns the summary of a group, unless it is outdated or the last request for the group failed.
+    pub fn group_summary(&self, id: &str) -> Option<&Arc<GroupSummary>> {
+        self.watched.groups.get(id).filter(|summary| self.is_current(summary))
+    }
+
+    fn is_current(&self, summary: &GroupSummary) -> bool {
+        self.outdated(Time(summary.at_ms), SUMMARY_CURRENT).is_none()
+            && !self.diagnosis.undescribed.contains_key(&summary.id)
+    }
+
+    /// Returns the rebalance of a group if it is stuck.
     pub fn stuck_rebalance(&self, id: &str) -> Option<&StuckRebalance> {
+        if let Some(summary) = self.group_summary(id) {
+            return summary.stuck.as_ref();
+        }
         let reported = self.group_track(id).and_then(|track| track.report()?.stuck.as_ref());
         reported.or_else(|| self.diagnosis.rebalances.found.iter().find(|stuck| stuck.group == id))
     }
 
-    /// Returns the ids of all groups with a stuck rebalance. An id may occur twice.
-    pub fn stuck_groups(&self) -> impl Iterator<Item = &str> {
-        let has_stuck_report =
-            |track: &GroupTrack| track.report().is_some_and(|report| report.stuck.is_some());
-        let reported = self.group_details.iter().filter(move |(_, track)| has_stuck_report(track));
-        let reported = reported.map(|(id, _)| &**id).filter(|id| self.group_track(id).is_some());
-        reported.chain(self.diagnosis.rebalances.found.iter().map(|stuck| stuck.group.as_str()))
+    /// Returns the summaries of the groups that have a problem.
+    pub fn groups_with_problems(&self) -> Vec<Arc<GroupSummary>> {
+        if self.watched.groups.is_empty() {
+            let searched = self.diagnosis.rebalances.found.iter().map(|stuck| stuck.group.as_str());
+            let ids: BTreeSet<&str> = self.group_details.keys().map(|id| &**id).chain(searched).collect();
+            return ids.into_iter().filter_map(|id| self.recorded_problem(id)).map(Arc::new).collect();
+        }
+        self.watched
+            .groups
+            .values()
+            .filter(|summary| summary.problem.is_some() && self.is_current(summary))
+            .cloned()
+            .collect()
+    }
+
+    /// Returns the alarm of a group in a recording of an earlier release, which has no summaries.
+    fn recorded_problem(&self, id: &str) -> Option<GroupSummary> {
+        let stuck = self.stuck_rebalance(id);
+        let problem = stuck.map(GroupProblem::of_rebalance).or_else(|| {
+            let track = self.group_track(id)?;
+            let report = track
+                .report()
+                .filter(|report| matches!(report.verdict, GroupVerdict::Stuck | GroupVerdict::Blocked))?;
+            let is_alarm = track.latest.as_of.0 - track.unread_since()?.at_ms >= GroupProblem::ALARM_AFTER_MS;
+            let evidence = report.findings.first()?.evidence.clone();
+            Some(GroupProblem { kind: CauseKind::StuckGroup, is_alarm, evidence, stalled: Vec::new() })
+        })?;
+        Some(GroupSummary {
+            id: id.into(),
+            at_ms: self.now.0,
+            state: String::new(),
+            members: 0,
+            verdict: GroupVerdict::Stuck,
+            topics: Vec::new(),
+            stuck: stuck.cloned(),
+            problem: Some(problem),
+        })
+    }
+
+    pub(super) fn observe_summaries(&mut self, summaries: Vec<Arc<GroupSummary>>) {
+        for summary in summaries {
+            if self.diagnosis.undescribed.contains_key(&summary.id) {
+                self.diagnosis.undescribed.remove(&summary.id);
+            }
+            self.watched.groups.insert(Arc::clone(&summary.id), summary);
+        }
     }
 
     pub(super) fn observe_group_list(&mut self, mut seen: ObservedValue<(Vec<Group>, Vec<UnknownReason>)>) {
@@ -120,6 +176,10 @@ impl ClusterState {
         for group in &seen.value.0 {
             group.state.iter().for_each(|state| self.end_stuck_rebalance(&group.id, state));
         }
+        let is_listed = |id: &Arc<str>| seen.value.0.binary_search_by(|group| group.id.cmp(id)).is_ok();
+        self.watched.groups.retain(|id, _| is_listed(id));
+        // The page of a deleted group keeps showing the reason.
+        self.diagnosis.undescribed.retain(|id, _| is_listed(id) || self.group_details.contains_key(id));
         self.groups = Some(seen);
     }
 

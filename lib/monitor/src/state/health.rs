@@ -1,11 +1,11 @@
 //! State of a partition, always shown as a word, never by colour alone.
 //!
-//! The rules for under-replicated and below min ISR are in [`kr_client::health`], which all commands use.
+//! The rules for under-replicated and below min ISR are in [`kr_health`], which all commands use.
 
 use std::iter::Sum;
 
-pub use kr_client::health::MinIsr;
-use kr_client::health::Replication;
+pub use kr_health::MinIsr;
+use kr_health::Replication;
 
 use crate::snapshot::{OngoingReassignment, Partition};
 

@@ -1,26 +1,11 @@
-//! Lag of a group over time: its trend, the time until the group has caught up, and groups without progress.
+//! Lag of a group over time: its trend, and the time until the group has caught up.
 
 use std::time::Duration;
 
-use kr_client::health::{GroupVerdict, LagSample, Pace, Since};
+use kr_health::{GroupVerdict, LagSample, Pace, Since};
 
-use super::{ClusterState, GroupTrack, SAMPLE_INTERVAL};
+use super::{GroupTrack, SAMPLE_INTERVAL};
 use crate::snapshot::Time;
-
-/// Lag in time from which a group without progress is an alarm.
-const STALLED_AFTER: Duration = Duration::from_secs(120);
-
-/// Returns the groups that have been stuck or blocked for so long that rare commits do not explain it. Stuck rebalances
-/// have an alarm of their own.
-pub fn stalled(cluster_state: &ClusterState) -> impl Iterator<Item = &str> {
-    let is_stalled = |track: &GroupTrack| {
-        matches!(verdict(track), Some(GroupVerdict::Stuck | GroupVerdict::Blocked))
-            && track.unread_since().and_then(|since| time_lag(since, track.latest.as_of))
-                >= Some(STALLED_AFTER)
-    };
-    let ids = cluster_state.group_details.keys().map(|id| &**id);
-    ids.filter(move |id| cluster_state.group_track(id).is_some_and(is_stalled))
-}
 
 /// Returns the time since a start, in whole seconds. `None` for a lower bound of zero, which says nothing.
 pub fn time_lag(since: Since, now: Time) -> Option<Duration> {
@@ -143,6 +128,7 @@ mod tests {
 
     use super::*;
     use crate::snapshot::{GroupDetail, GroupOffset, ObservedValue, Source};
+    use crate::state::ClusterState;
     use crate::state::samples::Samples;
 
     /// Creates a group whose lag and log end offsets were measured every five seconds.

@@ -8,8 +8,11 @@ mod configs;
 pub mod diagnosis;
 pub mod event_groups;
 pub mod event_index;
+mod facts;
+mod gaps;
 mod groups;
 pub mod health;
+pub(crate) mod history;
 pub mod lag;
 pub mod partition_columns;
 pub mod quorum;
@@ -41,7 +44,7 @@ use crate::snapshot::{
 };
 use crate::stored_as::ErrFirst;
 use age::OFFSETS_CURRENT;
-use diagnosis::Diagnosis;
+use diagnosis::{CachedCauses, Diagnosis, Watched};
 use event_groups::EventGroup;
 use event_index::EventIndex;
 use health::Counts;
@@ -167,6 +170,12 @@ pub struct ClusterState {
     /// Problems that the metadata does not show.
     #[serde(skip)]
     pub diagnosis: Shared<Diagnosis>,
+    /// Results of the polls that cover all groups and nodes.
+    #[serde(skip)]
+    pub watched: Watched,
+    /// Result of [`ClusterState::causes`].
+    #[serde(skip)]
+    pub cached_causes: CachedCauses,
     /// Data that recordings do not contain.
     #[serde(skip)]
     pub unrecorded: Unrecorded,
@@ -176,11 +185,13 @@ impl ClusterState {
     /// Sets the time and removes outdated failures.
     pub fn tick(&mut self, now: Time) {
         self.now = now;
+        self.cached_causes = CachedCauses::default();
         self.expire_failures(now);
     }
 
     /// Updates the snapshot with an observation.
     pub fn observe(&mut self, observation: Observation) {
+        self.outdate_causes();
         self.failures.retain(|purpose, _| !purpose.is_fulfilled_by(&observation));
         match observation {
             Observation::Cluster(seen) => self.observe_cluster(seen),
@@ -233,6 +244,8 @@ impl ClusterState {
                 self.observe_groups(ObservedValue::new(details, as_of, source));
             }
             Observation::GroupReports(seen) => self.observe_groups(seen),
+            Observation::GroupSummaries(seen) => self.observe_summaries(seen.value),
+            Observation::Nodes(seen) => self.watched.nodes = Some(Arc::new(seen)),
             Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
             Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
             Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,
@@ -337,6 +350,7 @@ impl ClusterState {
 
     /// Applies events.
     pub fn apply_events(&mut self, events: Vec<Event>) {
+        self.outdate_causes();
         for event in events {
             if let Some(partition) = event.change.topic_partition() {
                 self.changed.insert(partition.clone(), event.when);
@@ -424,6 +438,7 @@ impl ClusterState {
 
     /// Records a failed request.
     pub fn fail(&mut self, failure: Failure) {
+        self.outdate_causes();
         if self.failures.len() >= FAILURES_MAX && !self.failures.contains_key(&failure.purpose) {
             return;
         }
@@ -567,12 +582,15 @@ impl ClusterState {
         ends.behind(self.partition(partition)?.leader?, replica)
     }
 
-    /// Returns the largest number of records that a replica of the partition lacks.
+    /// Returns the largest number of records that a replica of the partition lacks, if all of them answer.
     pub fn worst_behind(&self, topic_partition: &TopicPartition) -> Option<i64> {
         let ends = &self.ends.get(topic_partition)?.latest.value;
         let partition = self.partition(topic_partition)?;
         let leader = partition.leader?;
-        partition.replicas.iter().filter_map(|replica| ends.behind(leader, *replica)).max()
+        partition
+            .replicas
+            .iter()
+            .try_fold(0, |worst, replica| Some(ends.behind(leader, *replica)?.max(worst)))
     }
 
     /// Returns the size of a replica's log in bytes, if log directories were requested.

@@ -1,6 +1,6 @@
 //! Replication of the metadata log: the lag and the progress of voters, observers and brokers.
 
-use kr_client::health::{ReplicaProgress, SILENT_AFTER};
+use kr_health::{ReplicaProgress, SILENT_AFTER};
 use kr_wire::ids::NodeId;
 
 use super::ClusterState;
@@ -34,7 +34,7 @@ pub fn progress(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumR
 }
 
 /// Returns true if the leader was elected so recently that not all voters can have fetched from it.
-fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
+pub(super) fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
     let as_of = cluster_state.quorum.as_ref().map_or(cluster_state.now, |seen| seen.as_of);
     cluster_state.terms.front().is_some_and(|term| match term.since {
         // Time by the controller's clock.

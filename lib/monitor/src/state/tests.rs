@@ -3,9 +3,9 @@
 use kr_wire::ids::Offset;
 
 use super::*;
+use crate::explain;
 use crate::requests::Failure;
 use crate::snapshot::QuorumReplica;
-use crate::why;
 
 #[test]
 fn responding_broker_is_reachable_again() {
@@ -71,12 +71,12 @@ fn unresponsive_quorum_with_silent_brokers_has_no_majority() {
         Source::ApiVersions,
     )));
     cluster.tick(Time(9_001));
-    assert_eq!(why::margin(&cluster).unwrap().can_fail(), Some(1), "the quorum responds");
+    assert_eq!(explain::margin(&cluster).unwrap().can_fail(), Some(1), "the quorum responds");
     let (purpose, error) = (Purpose::Quorum, "no answer".into());
     cluster.fail(Failure { at: Time(9_000), purpose, node: None, error, is_total: false });
     assert_eq!(cluster.quorum_lost_since(), Some(Time(1)));
-    assert_eq!(why::margin(&cluster).unwrap().can_fail(), None);
-    assert_eq!(why::margin(&cluster).unwrap().lost, [NodeId(2), NodeId(3)]);
+    assert_eq!(explain::margin(&cluster).unwrap().can_fail(), None);
+    assert_eq!(explain::margin(&cluster).unwrap().lost, [NodeId(2), NodeId(3)]);
     let change = Change::Unfence(BrokerChange { broker: NodeId(2), epoch: None });
     let (when, source) = (EventTime::At(Time(9_002)), Source::MetadataLog);
     cluster.apply_events(vec![Event { when, source, offset: None, batch: 1, change }]);

@@ -29,6 +29,7 @@ impl ClusterState {
         );
         self.counts = summaries.iter().map(|summary| summary.counts).sum();
         self.loads = loads;
+        self.outdate_causes();
         self.summaries = summaries.into();
         self.partition_columns = partition_columns.into();
     }

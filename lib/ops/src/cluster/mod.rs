@@ -3,5 +3,6 @@
 pub mod feature;
 pub mod load;
 pub mod log_dirs;
+pub mod lost_quorum;
 pub mod stop_evidence;
 pub mod unconfirmed;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use kr_client::admin::{Listing, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::{FaultTolerance, MinIsr};
 use kr_client::{Client, Error, ErrorClass, Route, Topics};
+use kr_health::{FaultTolerance, MinIsr};
 use kr_text::causes::with_causes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::time::{Instant, sleep, timeout};
@@ -182,7 +182,7 @@ async fn confirmed_quorum(
             Ok(status) => status,
             Err(error) => return Some(Err(error)),
         };
-        let mut margin = status.margin(None);
+        let mut margin = FaultTolerance::of(&status, None);
         let leader = status.voters.iter().find(|voter| Some(voter.id) == status.leader);
         // Kafka reports the times of fetches since version 3.3.
         began_ms = began_ms.or(leader.and_then(|leader| leader.last_fetch_ms));

@@ -18,10 +18,10 @@ use kr_wire::api::ApiKey;
 use tokio::time::Instant;
 
 use super::key_change::{KeyChange, TargetName, add_fallback, lacks_fallback};
-use super::throttle_keys::{DIRECTORY_RATE, RATES};
 use crate::error::OpsError;
 use crate::observer::{Event, Observer, warn_each};
 use crate::report::{Failure, Report};
+use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES};
 
 /// Values with the values that would apply without them.
 const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation: false, keys: None };

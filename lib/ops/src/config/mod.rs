@@ -3,4 +3,3 @@
 pub mod edit;
 pub mod entity;
 pub mod key_change;
-pub mod throttle_keys;

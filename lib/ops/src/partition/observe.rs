@@ -6,42 +6,10 @@ use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, ErrorCode};
 use kr_collections::CollectMap as _;
+use kr_health::partition::ReplicaRow;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
-use schemars::JsonSchema;
-use serde::Serialize;
 use tokio::task::JoinSet;
-
-/// Observed state of a replica.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct ReplicaRow {
-    /// The broker that holds it.
-    pub broker: i32,
-    /// True if it leads.
-    pub leader: bool,
-    /// True if it is in sync.
-    pub in_sync: bool,
-    /// True if its broker is part of the cluster now and answers.
-    pub alive: bool,
-    /// True if its broker is registered but not in service; null if the cluster does not report it (before 4.0).
-    pub fenced: Option<bool>,
-    /// Log end offset of the replica; null if its broker did not report it.
-    pub end_offset: Option<i64>,
-    /// Records behind the leader; null if either log end offset is unknown.
-    pub behind: Option<i64>,
-    /// Size of its segments in bytes; null if its broker did not report it.
-    pub bytes: Option<u64>,
-    /// Log directory; null if its broker did not report it.
-    pub directory: Option<String>,
-    /// Problem of the broker: a failed directory or no answer.
-    pub trouble: Option<String>,
-    /// True if the broker itself reported the problem with the replica.
-    #[serde(skip)]
-    pub has_failed: bool,
-    /// True if the metadata lists the replica as offline.
-    #[serde(skip)]
-    pub is_offline: bool,
-}
 
 /// Replicas of partitions, in the order of the replica list.
 pub type Replicas = BTreeMap<TopicPartition, Vec<ReplicaRow>>;

@@ -7,9 +7,9 @@ use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
 use kr_wire::ids::NodeId;
 
 use crate::config::entity::own_source;
-use crate::config::throttle_keys::{DIRECTORY_RATE, KEYS};
 use crate::error::OpsError;
 use crate::report::{Failure, successes};
+use kr_kafka::throttle_keys::{DIRECTORY_RATE, KEYS};
 
 /// Active throttle.
 #[derive(Debug)]

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
 use kr_collections::CollectMap as _;
+use kr_health::collect::config_values;
 
 use crate::error::OpsError;
-use crate::topic::measure;
 
 /// Returns the errors for the partitions that would keep no in-sync replica, and whose topic allows no unclean election.
 pub async fn predict_failures(
@@ -26,7 +26,7 @@ pub async fn predict_failures(
     let orphans: Vec<&TopicPartition> = under_way.iter().filter(is_orphan).map(|(name, _)| name).collect();
     let targets: BTreeSet<ConfigTarget> =
         orphans.iter().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
-    let configs = measure::config_values(client, targets.into_iter(), UNCLEAN).await;
+    let configs = config_values(client, targets.into_iter(), UNCLEAN).await;
     let is_refused = |name: &&TopicPartition| {
         configs
             .get(&*name.topic)

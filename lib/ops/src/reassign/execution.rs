@@ -8,9 +8,10 @@ use std::time::Duration;
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
-use kr_client::health::Replication;
 use kr_client::undo::{ReplicasBefore, UndoData};
 use kr_collections::CollectMap as _;
+use kr_health::Replication;
+use kr_health::collect;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -264,7 +265,7 @@ impl PlanExecution<'_> {
         let mut reported = 0;
         loop {
             let topics = self.client.list_topics().await?;
-            let added = self.client.added_replicas(&topics).await;
+            let added = collect::added_replicas(self.client, &topics).await;
             let sick = topics.iter().flat_map(|topic| {
                 let is_sick =
                     |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();

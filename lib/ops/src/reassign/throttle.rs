@@ -18,9 +18,9 @@ use tokio::time::timeout;
 use super::plan::Move;
 use crate::config::entity::own_source;
 use crate::config::key_change::{restoring, target};
-use crate::config::throttle_keys::{DIRECTORY_RATE, KEYS, RATES, REPLICAS};
 use crate::error::{Kind, OpsError};
 use crate::observer::Observer;
+use kr_kafka::throttle_keys::{DIRECTORY_RATE, KEYS, RATES, REPLICAS};
 
 /// Maximum time to wait for one broker.
 const BROKER_TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,8 +1,8 @@
 //! Steps that change the nodes of a cluster: feature levels, voters and registrations.
 
 use kr_client::admin::UpgradeType;
-use kr_client::health::FaultTolerance;
 use kr_client::safety::Operation;
+use kr_health::FaultTolerance;
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, downgrade_loses_metadata};
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Acl, TopicPartition};
-use kr_client::health::MinIsr;
 use kr_client::options::Secret;
+use kr_health::MinIsr;
 use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::{NodeId, PartitionId};
 

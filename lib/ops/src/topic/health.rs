@@ -1,4 +1,4 @@
-//! Health of partitions, with the data that [`kr_client::health`] needs in addition to metadata.
+//! Health of partitions, with the data that [`kr_health`] needs in addition to metadata.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigTarget, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::{MinIsr, Replication};
+use kr_health::{MinIsr, Replication};
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 

@@ -6,11 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::sync::Arc;
 
-use kr_client::admin::{ConfigDetail, ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
+use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::MinIsr;
 use kr_client::{Client, Route};
 use kr_collections::CollectMap as _;
+use kr_health::MinIsr;
+use kr_health::collect::config_values;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -171,22 +172,6 @@ pub async fn broker_number<T: FromStr>(client: &Client, key: &str) -> Option<T> 
     let broker = client.view().brokers().next()?.id;
     let configs = client.describe_configs(&ConfigTarget::Broker(broker)).await.ok()?;
     configs.into_iter().find(|config| config.name == key)?.value?.parse().ok()
-}
-
-/// Returns the effective values of these configs by the name of the topic or broker, without unknown ones.
-pub async fn config_values(
-    client: &Client,
-    targets: impl Iterator<Item = ConfigTarget>,
-    keys: &'static [&'static str],
-) -> BTreeMap<String, BTreeMap<String, String>> {
-    let detail = ConfigDetail { keys: Some(keys), ..ConfigDetail::default() };
-    let described = client.describe_all_configs(&targets.collect::<Vec<_>>(), detail).await;
-    let mut known = BTreeMap::new();
-    for (target, configs) in described.unwrap_or_default() {
-        let values = configs.into_iter().flatten().filter_map(|config| Some((config.name, config.value?)));
-        known.insert(target.resource().1, values.collect_map());
-    }
-    known
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use kr_client::admin::{TopicPartition, TotalLag};
-use kr_client::health::{Since, is_rebalancing};
 use kr_collections::{CollectMap as _, OrderBy as _};
+use kr_health::{Since, is_rebalancing};
 use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use kr_monitor::state::{GroupTrack, lag};

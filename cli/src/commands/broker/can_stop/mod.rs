@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kr_client::health::StopEffect;
+use kr_health::StopEffect;
 use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;

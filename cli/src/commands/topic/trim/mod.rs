@@ -12,6 +12,7 @@ use kr_client::admin::{AclOperation, ConfigTarget, OffsetSpec, TopicPartition, l
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
 use kr_collections::CollectMap as _;
+use kr_health::collect::config_values;
 use kr_ops::change::Trim;
 use kr_ops::denied;
 use kr_ops::topic::measure::{self, Ends};
@@ -262,7 +263,7 @@ async fn refuse_compacted(client: &Client, report: &mut Report<TrimRow>) {
     const POLICY: &[&str] = &["cleanup.policy"];
     let names = changed_topics(&report.items).into_iter();
     let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
-    let configs = measure::config_values(client, targets.into_iter(), POLICY).await;
+    let configs = config_values(client, targets.into_iter(), POLICY).await;
     let is_refused = |row: &TrimRow| {
         let policy = configs.get(&row.topic).and_then(|values| values.get(POLICY[0]));
         let has = |item: &str| policy.is_some_and(|policy| list_items(policy).any(|known| known == item));

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use kr_wire::ids::Offset;
+use serde::{Deserialize, Serialize};
 
 use super::CommittedOffset;
 use crate::topic_partition::TopicPartition;
@@ -86,7 +87,7 @@ impl Position {
 }
 
 /// Sum of the lag of several partitions.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TotalLag {
     known: i64,
     partitions: usize,
@@ -94,6 +95,11 @@ pub struct TotalLag {
 }
 
 impl TotalLag {
+    /// Returns the number of partitions whose lag is unknown.
+    pub fn unknown(self) -> usize {
+        self.unknown
+    }
+
     /// Returns the number of unread records, or `None` if there are no partitions or the lag of one is unknown.
     pub fn exact(self) -> Option<i64> {
         self.at_least().filter(|_| self.unknown == 0)
@@ -116,6 +122,16 @@ impl FromIterator<Option<i64>> for TotalLag {
             known: total.known.saturating_add(lag.unwrap_or(0)),
             partitions: total.partitions + 1,
             unknown: total.unknown + usize::from(lag.is_none()),
+        })
+    }
+}
+
+impl FromIterator<Self> for TotalLag {
+    fn from_iter<I: IntoIterator<Item = Self>>(parts: I) -> Self {
+        parts.into_iter().fold(Self::default(), |total, part| Self {
+            known: total.known.saturating_add(part.known),
+            partitions: total.partitions + part.partitions,
+            unknown: total.unknown + part.unknown,
         })
     }
 }

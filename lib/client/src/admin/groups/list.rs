@@ -30,6 +30,11 @@ pub struct GroupListing {
 }
 
 impl Client {
+    /// Forgets the coordinators of groups that no longer exist, so that a client can run for months.
+    pub fn retain_groups(&self, exists: impl Fn(&str) -> bool) {
+        self.inner.coordinators().retain(|(kind, id), _| *kind != CoordinatorKind::Group || exists(id));
+    }
+
     /// Returns all groups, ascending by id, and the brokers that did not answer. Records whether some may be hidden.
     pub async fn list_groups(&self) -> Result<(Vec<GroupListing>, Vec<(NodeId, Error)>), Error> {
         let brokers = self.brokers_in_service().await?;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_wire::ids::{PartitionId, TopicId};
 
 use super::{Subscriber, Targets};
-use crate::partition::java_hash;
+use kr_kafka::coordinator::java_hash;
 
 /// Gives every member an equal number of partitions, preferably its previous ones. If they cannot be distributed
 /// evenly, some members get one more: first those that had it before.

@@ -106,6 +106,18 @@ pub struct GroupMember {
     pub tasks: Option<StreamsMemberTasks>,
 }
 
+impl GroupMember {
+    /// Returns the name by which an operator finds the member: `billing-1 at /10.0.0.1`.
+    pub fn describe(&self) -> String {
+        format!("{} at {}", self.instance_id.as_deref().unwrap_or(&self.client_id), self.host)
+    }
+
+    /// Returns true if the member has not reached the epoch of its group.
+    pub fn is_behind(&self, group: &GroupDescription) -> bool {
+        self.epoch.is_some() && self.epoch < group.epoch
+    }
+}
+
 impl Client {
     /// Describes a group. Fails with [`ErrorCode::GROUP_ID_NOT_FOUND`] if it does not exist.
     pub async fn describe_group(&self, id: &str) -> Result<GroupDescription, Error> {

@@ -1,0 +1,66 @@
+//! Output of `kr doctor` for people: each cause once, and one row for each check with other findings.
+
+use super::rows::FindingRow;
+use crate::commands::prelude::*;
+use crate::rows::cause::{self, CauseRow};
+
+/// Number of findings of one check that get a row each.
+const ROWS_MAX: usize = 3;
+
+/// Causes and all findings.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Overview {
+    pub(super) causes: Vec<CauseRow>,
+    pub(super) findings: Vec<FindingRow>,
+}
+
+impl Item for Overview {
+    const KIND: &'static str = FindingRow::KIND;
+
+    fn write(items: &[Self], page: &mut Page) {
+        for Self { causes, findings } in items {
+            cause::write_first(causes, page);
+            let others: Vec<&FindingRow> =
+                findings.iter().filter(|finding| finding.cause.is_none()).collect();
+            let by_check = others.chunk_by(|one, other| one.check == other.check);
+            if causes.is_empty() {
+                let rows: Vec<FindingRow> = by_check.flat_map(folded).collect();
+                FindingRow::write(&rows, page);
+                if rows.len() == findings.len() {
+                    continue;
+                }
+            } else if !others.is_empty() {
+                page.heading("Other findings");
+                for alike in by_check {
+                    let (first, severity) = (alike[0], alike[0].severity.severity().short_name());
+                    page.line(&format!(
+                        "{}  {severity:<7}  {}: {}",
+                        first.check,
+                        first.title,
+                        targets(alike)
+                    ));
+                }
+            }
+            page.gap();
+            page.line("list every finding with `kr doctor --all`");
+        }
+    }
+
+    fn name(&self) -> String {
+        String::new()
+    }
+}
+
+fn folded(alike: &[&FindingRow]) -> Vec<FindingRow> {
+    if alike.len() <= ROWS_MAX {
+        return alike.iter().copied().cloned().collect();
+    }
+    vec![FindingRow { target: targets(alike), ..alike[0].clone() }]
+}
+
+fn targets(alike: &[&FindingRow]) -> String {
+    match alike.len() {
+        1 => alike[0].target.clone(),
+        count => format!("{} and {} more", alike[0].target, count - 1),
+    }
+}

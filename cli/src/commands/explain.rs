@@ -1,0 +1,108 @@
+//! `kr explain`: shows the causes of problems that concern one partition, topic, group or broker, or all causes.
+
+use kr_client::admin::TopicPartition;
+use kr_health::{Cause, Data, Facts, Subject, diagnose};
+use kr_ops::facts::{Reading, Wanted};
+use kr_text::shell::operand;
+use kr_wire::ids::{NodeId, PartitionId};
+
+use crate::commands::prelude::*;
+use crate::rows::cause::{self, CauseRow};
+
+const EXAMPLES: &str = "\
+Examples:
+  kr explain
+  kr explain orders-0
+  kr explain billing
+  kr explain 3 -o json";
+
+/// Arguments of `kr explain`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ExplainArgs {
+    /// Partition (orders-0), topic, group or node id [default: the whole cluster]
+    #[arg(value_name = "NAME")]
+    name: Option<String>,
+}
+
+impl Item for CauseRow {
+    const KIND: &'static str = "kr.explain/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        cause::write_all(items, page);
+        if items.is_empty() {
+            page.line("no problems found");
+        }
+    }
+
+    fn name(&self) -> String {
+        self.cause.to_owned()
+    }
+}
+
+published!(CauseRow, "explain");
+
+/// Runs `kr explain`.
+pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let client = context.client().await?;
+    let mut wanted = Wanted::causes();
+    wanted.data.extend([Data::Groups, Data::GroupProgress]);
+    let Reading { mut facts, gaps } = Reading::of(&client, &wanted).await?;
+    let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
+    let unknown = args.name.as_deref().filter(|_| subjects.as_ref().is_some_and(Vec::is_empty));
+    // A group is not listed while it has no coordinator.
+    facts.unread_groups.extend(unknown.map(Into::into));
+    let subjects = unknown.map(|name| vec![Subject::Group(name.into())]).or(subjects);
+    let mut causes = diagnose(&facts);
+    causes.retain(|cause| {
+        subjects.as_ref().is_none_or(|subjects| subjects.iter().any(|subject| cause.concerns(subject)))
+    });
+    let failures = gaps.failures(&wanted.data);
+    if let Some(name) = unknown {
+        let message = format!("no partition, topic, group or node \"{name}\" was found");
+        if causes.is_empty() && failures.is_empty() {
+            return Err(
+                CliError::failed(message).hint("see `kr topic list`, `kr group list` and `kr cluster info`")
+            );
+        }
+        context.warn(&format!("warning: {message}, but the lists may be incomplete"));
+    }
+    let exit =
+        context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
+    for subject in subjects.iter().flatten().filter(|_| unknown.is_none()) {
+        context.note(&format!("details: `{}`", details(subject)));
+    }
+    Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
+}
+
+/// Returns all objects with a name. A topic and a group often share one.
+fn subjects(facts: &Facts, name: &str) -> Vec<Subject> {
+    let topic = |name: &str| facts.topics.iter().find(|topic| topic.name == name);
+    let partition = name.rsplit_once(['-', ':']).and_then(|(name, id)| {
+        Some(TopicPartition::new(name, topic(name)?.partition(PartitionId(id.parse().ok()?))?.id))
+    });
+    let node = name.parse().ok().map(NodeId).filter(|id| {
+        facts.brokers.iter().any(|broker| broker.id == *id)
+            || facts.quorum.iter().flat_map(|quorum| &quorum.voters).any(|voter| voter.id == *id)
+            || facts.nodes.voters.iter().any(|voter| voter.id == Some(*id))
+            || facts.partitions().any(|(_, partition)| partition.replicas.contains(id))
+    });
+    let group =
+        facts.groups.iter().map(|group| &group.id).chain(&facts.unread_groups).find(|id| ***id == *name);
+    let all = [
+        partition.map(Subject::Partition),
+        topic(name).map(|_| Subject::Topic(name.into())),
+        group.cloned().map(Subject::Group),
+        node.map(Subject::Node),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+fn details(subject: &Subject) -> String {
+    match subject {
+        Subject::Node(_) => "kr cluster info".to_owned(),
+        Subject::Topic(name) => format!("kr topic describe {}", operand(name)),
+        Subject::Partition(partition) => format!("kr partition explain {}", operand(&partition.to_string())),
+        Subject::Group(id) => format!("kr group explain {}", operand(id)),
+    }
+}

@@ -1,0 +1,224 @@
+//! `kr partition explain`: explains why a partition is under-replicated or offline, with evidence.
+//!
+//! The log end offset of each replica is requested twice, to distinguish slow replicas from stuck ones. Without
+//! arguments, all unhealthy partitions are explained.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::admin::{Listing, TopicPartition};
+use kr_client::cluster_view::Topic;
+use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
+use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, collect, diagnose};
+use kr_ops::cluster::unconfirmed;
+use kr_ops::facts::{Reading, Wanted};
+use kr_ops::partition::observe::{self, Replicas};
+use kr_ops::report::hidden_failure;
+use kr_text::duration::parse_duration;
+use kr_wire::ids::NodeId;
+use tokio::time::Instant;
+
+use super::describe::table as replica_table;
+use super::selection::{PartitionSelection, SelectedPartitions};
+use crate::commands::prelude::*;
+use crate::warnings::warn_of;
+
+/// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
+const EXPLAINED_MAX: usize = 20;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr partition explain orders-0
+  kr partition explain -t orders --interval 10s
+  kr partition explain";
+
+/// Arguments of `kr partition explain`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ExplainArgs {
+    #[command(flatten)]
+    selection: PartitionSelection,
+    /// Time between the two measurements of each replica
+    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_duration)]
+    interval: Duration,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct PartitionExplanation {
+    topic: String,
+    partition: i32,
+    state: State,
+    /// Causes in the cluster, then evidence for the state, the most certain first.
+    evidence: Vec<Evidence>,
+    /// State of each replica, in assignment order.
+    replica_states: Vec<ReplicaRow>,
+}
+
+impl Item for PartitionExplanation {
+    const KIND: &'static str = "kr.partition.explain/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        if items.is_empty() {
+            return page.line("every partition has a leader and all replicas in sync");
+        }
+        let lines = items.iter().flat_map(|row| row.evidence.iter().map(move |line| (row, line)));
+        page.table(&Table::of_items(
+            &lines.collect::<Vec<_>>(),
+            &[
+                ("PARTITION", |(row, _)| Cell::text(row.name())),
+                ("STATE", |(row, _)| Cell::text(row.state.name()).styled(style(row.state))),
+                ("CONFIDENCE", |(_, line)| Cell::text(line.confidence.name())),
+                ("FINDING", |(_, line)| Cell::text(&line.finding)),
+            ],
+        ));
+        page.gap();
+        let replicas = items.iter().flat_map(|row| row.replica_states.iter().map(|r| (row.name(), r)));
+        page.table(&replica_table(replicas));
+    }
+
+    fn name(&self) -> String {
+        format!("{}-{}", self.topic, self.partition)
+    }
+}
+
+published!(PartitionExplanation, "partition explain");
+
+/// Runs `kr partition explain`.
+pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let client = context.client().await?;
+    let mut report = Report::default();
+    // A broker that is cut off from the controllers keeps reporting its last ISRs.
+    client.catch_up(&[]).await;
+    let all = client.list_topics().await?;
+    let added = collect::added_replicas(&client, &all).await;
+    let silence = unconfirmed::find_unconfirmed_state(&client).await;
+    let named = match args.selection.is_empty() {
+        true => unhealthy_partitions(&all, &added, &silence.brokers, context),
+        false => args.selection.find(&client, &mut report.failures).await?,
+    };
+    if args.selection.is_empty() && named.partitions.is_empty() {
+        // An empty list would claim that all partitions are healthy.
+        report.failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
+        report.failures.extend(silence.doubts);
+        return context.show(&report);
+    }
+    warn_of(&silence.doubts, context);
+    if !named.partitions.is_empty() {
+        let silent = &silence.brokers;
+        let topics = named.topics.iter().map(|topic| topic.name.clone()).collect();
+        let Reading { facts, gaps } =
+            Reading::of(&client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
+        if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
+            context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
+        }
+        let causes: Vec<_> = diagnose(&facts).into_iter().map(Arc::new).collect();
+        let began = Instant::now();
+        let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
+        tokio::time::sleep(args.interval).await;
+        client.options().deadline.extend(args.interval);
+        // Leaders and ISRs may have changed between the two requests, so use the newer state.
+        let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
+        let again = successes(client.describe_topics(&names).await?, &mut report.failures);
+        let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
+        let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
+        let between = began.elapsed();
+        for partition in &named.partitions {
+            report.items.extend(row(partition, [&before, &now], between, &facts, &causes));
+        }
+    }
+    context.show(&report)
+}
+
+/// Returns the unhealthy partitions up to a limit: those without a leader, with missing in-sync replicas, or with
+/// in-sync replicas on unresponsive brokers.
+fn unhealthy_partitions(
+    topics: &[Topic],
+    added: &AddedReplicas,
+    silent: &BTreeSet<NodeId>,
+    context: &mut Context,
+) -> SelectedPartitions {
+    let mut named = SelectedPartitions::default();
+    for topic in topics {
+        let is_ill = topic.partitions.iter().filter(|partition| {
+            let replication = Replication::of(partition, added.of(&topic.name, partition.id));
+            let has_silent_replica = partition.isr.iter().any(|node| silent.contains(node));
+            partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
+        });
+        let partitions = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
+        let before = named.partitions.len();
+        named.partitions.extend(partitions);
+        if named.partitions.len() > before {
+            named.topics.push(topic.clone());
+        }
+    }
+    if named.partitions.len() > EXPLAINED_MAX {
+        context.note(&format!(
+            "{} partitions have problems; only the first {EXPLAINED_MAX} are explained",
+            named.partitions.len()
+        ));
+        named.partitions.truncate(EXPLAINED_MAX);
+        named.topics.retain(|topic| {
+            named.partitions.iter().any(|topic_partition| *topic_partition.topic == *topic.name)
+        });
+    }
+    named
+}
+
+fn row(
+    topic_partition: &TopicPartition,
+    [before, now]: [&Replicas; 2],
+    between: Duration,
+    cluster: &Facts,
+    causes: &[Arc<Cause>],
+) -> Option<PartitionExplanation> {
+    let now = now.get(topic_partition)?;
+    let end_before = |broker: i32| {
+        let replicas = before.get(topic_partition)?;
+        replicas.iter().find(|replica| replica.broker == broker)?.end_offset
+    };
+    let twice = |replica: &ReplicaRow| ReplicaObservations {
+        now: replica.clone(),
+        end_before: end_before(replica.broker),
+        throttle: cluster.throttle(&topic_partition.topic, topic_partition.partition, NodeId(replica.broker)),
+    };
+    let (subject, moving) = (
+        Subject::Partition(topic_partition.clone()),
+        cluster.under_way.as_ref().and_then(|all| all.get(topic_partition)),
+    );
+    let facts = PartitionEvidence {
+        replicas: now.iter().map(twice).collect(),
+        between,
+        min_isr: cluster
+            .topics
+            .iter()
+            .find(|topic| *topic.name == *topic_partition.topic)
+            .and_then(|topic| cluster.min_isr(topic)),
+        eligible: cluster.eligible.get(topic_partition).cloned(),
+        adding: moving.map(|moving| moving.adding.clone()).unwrap_or_default(),
+        causes: causes.iter().filter(|cause| cause.concerns(&subject)).cloned().collect(),
+        is_adding_unknown: cluster.unknown.contains(&Data::Reassignments),
+        transactions: cluster
+            .transactions
+            .iter()
+            .filter(|found| found.topic_partition == *topic_partition)
+            .cloned()
+            .collect(),
+    };
+    Some(PartitionExplanation {
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
+        state: facts.state(),
+        evidence: facts.evidence(),
+        replica_states: now.clone(),
+    })
+}
+
+/// Returns the style of a state in a table.
+fn style(state: State) -> TextStyle {
+    match state {
+        State::Healthy | State::Reassigning => TextStyle::Good,
+        State::Unconfirmed | State::UnderReplicated => TextStyle::Warning,
+        State::UnderMinIsr | State::Leaderless | State::Blocked => TextStyle::Bad,
+    }
+}

@@ -1,0 +1,137 @@
+//! Reads the state of a cluster once, with the polls of the screen.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_health::collect::NodeRequest;
+use kr_monitor::clock::system_time;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::hedge::Hedge;
+use kr_monitor::poller::{self, PollOptions, PollerCommand, diagnosis, requests};
+use kr_monitor::requests::Purpose;
+use kr_monitor::snapshot::{Broker, Observation, ObservedValue, Search, Source, TopicList, UnknownReason};
+use kr_monitor::state::ClusterState;
+use kr_wire::ids::NodeId;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
+
+use crate::commands::prelude::*;
+
+/// Time to wait for the metadata log and missing configs after everything else has arrived.
+const GRACE: Duration = Duration::from_millis(500);
+/// Time to continue after a failure: the poller retries, and lasting failures should not block the output.
+const SECOND_TRY: Duration = Duration::from_secs(3);
+/// Maximum time for the search for transactions.
+const SEARCH_WAIT: Duration = Duration::from_secs(16);
+
+/// Returns the state with everything that alarms depend on.
+pub(super) async fn read(client: &Client, options: PollOptions) -> Result<ClusterState, CliError> {
+    let (cluster, _) =
+        tokio::join!(poll_until_complete(options, client.options().timeout), client.catch_up(&[]));
+    let mut cluster = cluster?;
+    if client.outdated().is_none() {
+        replace_if_outdated(client, &mut cluster).await?;
+    }
+    search(client, &mut cluster).await;
+    Ok(cluster)
+}
+
+/// Asks the broker that the client has found to be up to date. The polls may have used one that is cut off.
+async fn replace_if_outdated(client: &Client, cluster: &mut ClusterState) -> Result<(), CliError> {
+    let in_service = |brokers: &[Broker]| -> Vec<NodeId> {
+        brokers.iter().filter(|broker| !broker.is_fenced).map(|broker| broker.id).collect()
+    };
+    let current = requests::cluster(client, cluster.brokers()).await?;
+    if in_service(&current.brokers) != in_service(cluster.brokers()) {
+        let (topics, _) =
+            requests::topics(client, &[], &Hedge::default(), None, TopicList::default()).await?;
+        cluster.observe(Observation::Cluster(ObservedValue::new(current, cluster.now, Source::Cluster)));
+        cluster.observe(Observation::Topics(ObservedValue::new(topics, cluster.now, Source::Metadata)));
+        cluster.settle();
+    }
+    Ok(())
+}
+
+/// Adds the results of the polls that the screen takes in turns, for all partitions, groups and nodes at once.
+async fn search(client: &Client, cluster: &mut ClusterState) {
+    let ids = cluster.brokers().iter().map(|broker| broker.id);
+    let silent: BTreeSet<NodeId> =
+        ids.filter(|id| !cluster.pulses.contains_key(id) || cluster.is_silent(*id)).collect();
+    let topics: Vec<_> = cluster.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
+    let mut nodes = NodeRequest::of(&cluster.facts());
+    nodes.disks_of.retain(|id| !silent.contains(id));
+    nodes.configs_of.retain(|id| !silent.contains(id));
+    let (hidden, nodes, transactions, groups) = tokio::join!(
+        diagnosis::hidden(client),
+        diagnosis::nodes(client, &nodes),
+        timeout(client.patience(SEARCH_WAIT), diagnosis::transactions(client, &topics, &silent)),
+        diagnosis::all_groups(client, cluster.brokers(), &silent),
+    );
+    let late = UnknownReason::Unreachable("the search did not end in time".into());
+    cluster.diagnosis.transactions = Search { found: Vec::new(), gap: Some(late) };
+    [hidden, nodes].into_iter().chain(transactions).chain(groups).for_each(|seen| cluster.observe(seen));
+}
+
+/// Polls until all data of the first page is available.
+async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Result<ClusterState, CliError> {
+    let (sender, mut messages) = mpsc::channel(256);
+    let (wants, intents) = mpsc::unbounded_channel();
+    // Sending cannot fail, because the poller runs until this function ends.
+    let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
+    let poller = tokio::spawn(poller::run(options, intents, sender));
+    let mut cluster = ClusterState::default();
+    let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
+    let end = Instant::now() + time_limit;
+    let mut grace: Option<Instant> = None;
+    while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
+        let until = grace.map_or(end, |grace| grace.min(end));
+        match tokio::time::timeout_at(until, messages.recv()).await {
+            Ok(Some(ClusterUpdate::Observed(seen))) => {
+                has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
+                cluster.observe(seen);
+                cluster.settle();
+            }
+            Ok(Some(ClusterUpdate::Events(events))) => cluster.apply_events(events),
+            Ok(Some(ClusterUpdate::Failed(failed))) => {
+                let error = failed.error.to_string();
+                if failed.purpose == Purpose::Quorum {
+                    quorum_failure = Some(error.clone());
+                }
+                failure = Some(error);
+                grace.get_or_insert(Instant::now() + SECOND_TRY);
+            }
+            Ok(Some(_)) => {}
+            Ok(None) | Err(_) => break,
+        }
+        if is_complete(&cluster) {
+            let last = Instant::now() + GRACE;
+            grace = Some(grace.map_or(last, |grace| grace.min(last)));
+        }
+    }
+    poller.abort();
+    // Set the current time, on which alarms depend.
+    cluster.tick(system_time());
+    // If the controller or a broker does not respond, show the other data.
+    if has_metadata(&cluster) {
+        if cluster.quorum.is_none() {
+            let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
+            let gap = UnknownReason::Failed(why.into());
+            cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
+        }
+        return Ok(cluster);
+    }
+    let why = failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
+    Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
+}
+
+fn is_complete(cluster: &ClusterState) -> bool {
+    let has_pulses =
+        cluster.brokers().iter().all(|broker| broker.is_fenced || cluster.pulses.contains_key(&broker.id));
+    has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses
+}
+
+fn has_metadata(state: &ClusterState) -> bool {
+    state.cluster.is_some() && state.topics_as_of.is_some()
+}

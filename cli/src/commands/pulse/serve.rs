@@ -1,0 +1,179 @@
+//! `kr pulse --listen`: serves `/metrics` from the poller of the screen. A scrape gets the last result, and sends
+//! nothing to the cluster.
+
+use std::net::TcpListener;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use kr_health::{Facts, diagnose};
+use kr_monitor::clock::system_time;
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::event::Change;
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::poller::{self, PollOptions, PollerCommand};
+use kr_monitor::state::ClusterState;
+use kr_registry_server::http::{self, Limits, Request, Response, Service, StatusCode};
+use tokio::sync::mpsc;
+
+use super::{Pulse, metrics};
+use crate::context::Context;
+use crate::error::{CliError, Exit};
+use crate::output::Format;
+use crate::output::metrics::Metrics;
+use crate::rows::cause::CauseRow;
+
+/// Media type of Prometheus's text format.
+const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
+/// Age of the last answer from which nothing is reported about the cluster.
+const CURRENT_FOR: Duration = Duration::from_secs(60);
+
+/// Parses `PORT`, `HOST:PORT`, or `:PORT` for all interfaces.
+pub(super) fn parse_address(text: &str) -> Result<String, String> {
+    let (host, port) = text.rsplit_once(':').unwrap_or(("127.0.0.1", text));
+    let port: u16 =
+        port.parse().map_err(|_| "expected a port such as 9308, or an address such as 0.0.0.0:9308")?;
+    Ok(format!("{}:{port}", if host.is_empty() { "0.0.0.0" } else { host }))
+}
+
+#[derive(Default)]
+struct Exporter(Mutex<ClusterState>);
+
+/// Polls and serves until the process is interrupted. A cluster that is down is a result, and no reason to end.
+pub(super) async fn run(
+    address: &str,
+    options: PollOptions,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let view = &context.view;
+    let is_plain =
+        view.columns.is_empty() && view.sort.is_none() && !view.no_headers && context.watched.is_none();
+    if !is_plain || !matches!(view.format, Format::Table | Format::Prometheus) {
+        return Err(CliError::usage(
+            "--listen prints nothing, so it does not work with --watch or output options",
+        ));
+    }
+    let failed = |error: std::io::Error| {
+        CliError::failed(format!("cannot listen on {address}: {error}"))
+            .hint("choose another address with --listen")
+    };
+    let socket = TcpListener::bind(address).map_err(failed)?;
+    context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
+    let exporter = Arc::new(Exporter::default());
+    let (sender, mut updates) = mpsc::channel(256);
+    let (commands, received) = mpsc::unbounded_channel();
+    // Sending cannot fail, because the receiver exists.
+    let _ = commands.send(PollerCommand::Focus(DisplayedContent {
+        moves: true,
+        alarms: true,
+        ..DisplayedContent::default()
+    }));
+    let apply = async {
+        let mut is_lost = false;
+        while let Some(update) = updates.recv().await {
+            let failure = exporter.apply(update);
+            if std::mem::replace(&mut is_lost, failure.is_some()) != is_lost {
+                context.warn(
+                    &failure.map_or("the cluster answers".to_owned(), |error| format!("warning: {error}")),
+                );
+                let advice = Arc::clone(&exporter.state().unrecorded.advice);
+                advice
+                    .hints
+                    .iter()
+                    .filter(|_| is_lost)
+                    .for_each(|hint| context.warn(&format!("hint: {hint}")));
+            }
+        }
+    };
+    tokio::select! {
+        Err(error) = http::serve(Arc::clone(&exporter), socket) => Err(failed(error)),
+        _ = async { tokio::join!(poller::run(options, received, sender), apply) } => Err(CliError::failed("the poller has ended")),
+    }
+}
+
+impl Exporter {
+    fn state(&self) -> MutexGuard<'_, ClusterState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Applies an update. Returns the reason if no broker answers.
+    fn apply(&self, update: ClusterUpdate) -> Option<Arc<str>> {
+        let mut state = self.state();
+        match update {
+            ClusterUpdate::Observed(seen) => state.observe(seen),
+            ClusterUpdate::Failed(failure) => state.fail(failure),
+            ClusterUpdate::Unrecorded(at, seen) => state.unrecorded.observe(at, seen),
+            ClusterUpdate::Traffic(traffic) => state.record_traffic(traffic),
+            ClusterUpdate::Events(mut events) => {
+                events.retain(|event| !matches!(event.change, Change::Group { .. }));
+                state.apply_events(events);
+            }
+            _ => {}
+        }
+        total_failure(&state)
+    }
+
+    fn text(&self) -> String {
+        let mut state = self.state();
+        state.tick(system_time());
+        state.settle();
+        let pulse = Pulse::of(&state);
+        let age = state.cluster.as_ref().map(|seen| state.now.since(seen.as_of));
+        let no_answer = total_failure(&state)
+            .map(|error| error.to_string())
+            .or_else(|| (age >= Some(CURRENT_FOR)).then(String::new));
+        let is_up = no_answer.is_none() && age.is_some() && state.topics_as_of.is_some();
+        let mut all = if is_up {
+            metrics::of(&pulse, &state)
+        } else {
+            Metrics::new("kr_pulse", pulse.cluster_id.clone())
+        };
+        let causes: Vec<_> = diagnose(&Facts {
+            no_answer,
+            is_login_failed: state.unrecorded.advice.is_login,
+            ..Facts::default()
+        })
+        .iter()
+        .map(CauseRow::from)
+        .collect();
+        metrics::add_causes(&mut all, &causes);
+        all.require(is_up);
+        all.gauge("up", "1 if the cluster answers.").sample(&[], Some(u8::from(is_up)));
+        all.gauge("age_seconds", "Time since the cluster last listed its brokers.")
+            .sample(&[], age.map(|age| age.as_secs_f64()));
+        let lag = is_up.then(|| metrics::lag(&state, pulse.cluster_id).into_text());
+        all.into_text() + &lag.unwrap_or_default()
+    }
+}
+
+fn total_failure(state: &ClusterState) -> Option<Arc<str>> {
+    state.failures.values().find(|failure| failure.is_total).map(|failure| Arc::clone(&failure.error))
+}
+
+impl Service for Exporter {
+    const LIMITS: Limits = Limits { body_bytes: 0, connections: 64, wait: Duration::from_secs(20) };
+    type Session = ();
+
+    async fn answer(&self, (): &(), request: Request) -> Response {
+        match (request.method().as_str(), request.uri().path()) {
+            ("GET" | "HEAD", "/metrics") => http::response(StatusCode::OK, TEXT, self.text()),
+            (_, "/metrics") => self.refusal(StatusCode::METHOD_NOT_ALLOWED, "use GET"),
+            _ => self.refusal(StatusCode::NOT_FOUND, "the metrics are at /metrics"),
+        }
+    }
+
+    fn refusal(&self, status: StatusCode, reason: &str) -> Response {
+        http::response(status, "text/plain; charset=utf-8", format!("{reason}\n"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_bare_port_binds_to_loopback() {
+        let parsed =
+            ["9308", ":9308", "[::1]:1", "host", "70000"].map(|text| parse_address(text).unwrap_or_default());
+        assert_eq!(parsed, ["127.0.0.1:9308", "0.0.0.0:9308", "[::1]:1", "", ""]);
+    }
+}

@@ -1,0 +1,129 @@
+//! Checks of reassignments, throttles, groups and transactions.
+
+use std::collections::BTreeSet;
+
+use crate::{BlockingTransaction, CauseKind, is_rebalancing};
+use kr_kafka::finding::{Severity, Symptom};
+use kr_text::count::counted;
+
+use super::check::{Check, Rule};
+use super::groups::{GROUP_DATA, problems};
+use crate::facts::{Data, Facts};
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
+
+/// Checks of this category.
+pub const CHECKS: &[Check] = &[
+    Check {
+        id: "A01",
+        severity: Severity::Information,
+        title: "partitions are being reassigned",
+        fix: "show the progress with `kr reassign status`",
+        rule: Rule {
+            needs: &[Data::Reassignments],
+            judge: |facts| {
+                let count = facts.under_way.as_ref().map_or(0, std::collections::BTreeMap::len);
+                if count == 0 {
+                    Vec::new()
+                } else {
+                    vec![Symptom::of("cluster", counted(count, "partition"))]
+                }
+            },
+        },
+    },
+    Check {
+        id: "A02",
+        severity: Severity::Warning,
+        title: "throttle without a reassignment",
+        fix: "replicas that fall behind cannot catch up; remove it with `kr throttle clear --stale`",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs, Data::Reassignments],
+            judge: stale_throttles,
+        },
+    },
+    Check {
+        id: "A03",
+        severity: Severity::Error,
+        title: "reassignment waits for a broker that is down or fenced",
+        fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel`",
+        rule: Rule {
+            needs: &[Data::Reassignments],
+            judge: |facts| {
+                let alive: BTreeSet<_> = facts.in_service().map(|broker| broker.id).collect();
+                let moving = facts.under_way.iter().flatten();
+                let waits = moving.filter_map(|(name, moving)| {
+                    let missing = moving.adding.iter().find(|node| !alive.contains(node))?;
+                    Some(Symptom::of(name.to_string(), format!("adds broker {missing}")))
+                });
+                waits.collect()
+            },
+        },
+    },
+    Check {
+        id: "A04",
+        severity: Severity::Information,
+        title: "group is rebalancing",
+        fix: "if this continues, run `kr group explain GROUP`",
+        rule: Rule {
+            needs: GROUP_DATA,
+            judge: |facts| {
+                let groups = facts
+                    .groups
+                    .iter()
+                    .filter(|group| group.problem.is_none() && is_rebalancing(&group.state));
+                groups.map(|group| Symptom::of(format!("group {}", group.id), &group.state)).collect()
+            },
+        },
+    },
+    Check {
+        id: "A05",
+        severity: Severity::Warning,
+        title: "rebalance is stuck",
+        fix: "a member that does not poll delays it until max.poll.interval.ms; see `kr group describe GROUP`",
+        rule: Rule { needs: GROUP_DATA, judge: |facts| problems(facts, CauseKind::StuckRebalance) },
+    },
+    Check {
+        id: "A06",
+        severity: Severity::Error,
+        title: "hanging transaction",
+        fix: "list the blocked groups with `kr txn hung`, and end the transaction with `kr txn hung --abort`",
+        rule: Rule { needs: &[Data::Topics, Data::Transactions], judge: |facts| transactions(facts, true) },
+    },
+    Check {
+        id: "A07",
+        severity: Severity::Warning,
+        title: "open transaction without recent writes",
+        fix: "it is unknown whether it hangs; remove the cause that is named, then run `kr txn hung`",
+        rule: Rule { needs: &[Data::Topics, Data::Transactions], judge: |facts| transactions(facts, false) },
+    },
+];
+
+fn transactions(facts: &Facts, is_hanging: bool) -> Vec<Symptom> {
+    let symptom = |found: &BlockingTransaction| {
+        Symptom::of(found.topic_partition.to_string(), format!("{}; {}", found.describe(), found.effect()))
+    };
+    facts.transactions.iter().filter(|found| found.is_hanging() == is_hanging).map(symptom).collect()
+}
+
+fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
+    let Some(under_way) = &facts.under_way else { return Vec::new() };
+    let moving: BTreeSet<&str> = under_way.keys().map(|name| &*name.topic).collect();
+    let mut symptoms = Vec::new();
+    for (name, settings) in facts.topic_configs.iter().filter(|(name, _)| !moving.contains(name.as_str())) {
+        for key in REPLICAS {
+            let set = settings.get(key).filter(|setting| setting.is_own && !setting.value.is_empty());
+            symptoms
+                .extend(set.map(|set| Symptom::of(format!("topic {name}"), format!("{key}={}", set.value))));
+        }
+    }
+    if under_way.is_empty() {
+        for (id, settings) in &facts.nodes.configs {
+            for key in RATES {
+                let set = settings.get(key).filter(|setting| setting.is_own);
+                symptoms.extend(
+                    set.map(|set| Symptom::of(format!("broker {id}"), format!("{key}={}", set.value))),
+                );
+            }
+        }
+    }
+    symptoms
+}

@@ -1,0 +1,164 @@
+//! Checks of brokers: state, connection, disks and versions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_kafka::finding::{Severity, Symptom};
+use kr_text::count::counted;
+use kr_text::size::human_bytes;
+use kr_wire::ids::NodeId;
+
+use super::check::{Check, Rule};
+use crate::facts::{Data, Facts};
+use crate::nodes::Disk;
+
+/// Checks of this category.
+pub const CHECKS: &[Check] = &[
+    Check {
+        id: "B01",
+        severity: Severity::Error,
+        title: "broker is fenced",
+        fix: "the broker is registered but not active: check its log, start it, or remove it with `kr broker unregister ID`",
+        rule: Rule {
+            needs: &[],
+            judge: |facts| {
+                let fenced = facts.brokers.iter().filter(|broker| broker.is_fenced == Some(true));
+                fenced
+                    .map(|broker| Symptom::of(format!("broker {}", broker.id), broker.address.to_string()))
+                    .collect()
+            },
+        },
+    },
+    Check {
+        id: "B02",
+        severity: Severity::Error,
+        title: "broker cannot be reached from this machine",
+        fix: "start it if it is down; clients connect to every broker, so check its advertised.listeners, DNS and firewalls",
+        rule: Rule {
+            needs: &[],
+            judge: |facts| {
+                let leads = |id: &NodeId| facts.partitions().filter(|(_, p)| p.leader == Some(*id)).count();
+                let symptom = |(id, why): (&NodeId, &String)| {
+                    let leads = match leads(id) {
+                        0 => String::new(),
+                        count => {
+                            format!(
+                                "; other brokers report it as the leader of {}",
+                                counted(count, "partition")
+                            )
+                        }
+                    };
+                    Symptom::of(format!("broker {id}"), format!("{why}{leads}"))
+                };
+                facts.unreachable.iter().map(symptom).collect()
+            },
+        },
+    },
+    Check {
+        id: "B03",
+        severity: Severity::Error,
+        title: "log directory is offline",
+        fix: "check the disk and the log of the broker; the replicas in this directory are offline",
+        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, |dir| dir.failure.clone()) },
+    },
+    Check {
+        id: "B04",
+        severity: Severity::Error,
+        title: "log directory is nearly full",
+        fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
+        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, nearly_full) },
+    },
+    Check {
+        id: "B05",
+        severity: Severity::Warning,
+        title: "log directory is filling up",
+        fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",
+        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, |dir| fullness(dir, 85, 95)) },
+    },
+    Check {
+        id: "B06",
+        severity: Severity::Warning,
+        title: "brokers support different features",
+        fix: "finish the rolling upgrade before you upgrade features",
+        rule: Rule { needs: &[Data::Versions], judge: mixed_versions },
+    },
+    Check {
+        id: "B07",
+        severity: Severity::Warning,
+        title: "only some brokers have a rack",
+        fix: "set broker.rack on every broker; until then, replicas are placed without regard to racks",
+        rule: Rule {
+            needs: &[],
+            judge: |facts| {
+                let without: Vec<String> = facts
+                    .brokers
+                    .iter()
+                    .filter(|broker| broker.rack.is_none())
+                    .map(|broker| broker.id.to_string())
+                    .collect();
+                if without.is_empty() || without.len() == facts.brokers.len() {
+                    return Vec::new();
+                }
+                vec![Symptom::of("cluster", format!("without a rack: {}", without.join(",")))]
+            },
+        },
+    },
+    Check {
+        id: "B08",
+        severity: Severity::Information,
+        title: "feature can be upgraded",
+        fix: "all nodes support a higher level: see `kr feature list`",
+        rule: Rule { needs: &[Data::Versions], judge: outdated_feature_levels },
+    },
+];
+
+fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> Vec<Symptom> {
+    let dirs =
+        facts.nodes.log_dirs.iter().flat_map(|(broker, dirs)| dirs.iter().map(move |dir| (broker, dir)));
+    dirs.filter_map(|(broker, dir)| Some(Symptom::of(format!("broker {broker}:{}", dir.path), seen(dir)?)))
+        .collect()
+}
+
+/// Formats the free space of a directory that is nearly full.
+pub(crate) fn nearly_full(dir: &Disk) -> Option<String> {
+    fullness(dir, 95, 101)
+}
+
+/// Formats the free space if the usage is at least `from` and less than `to` percent.
+fn fullness(dir: &Disk, from: u64, to: u64) -> Option<String> {
+    let total = dir.total_bytes.and_then(|bytes| u64::try_from(bytes).ok()).filter(|bytes| *bytes > 0)?;
+    let free = dir.usable_bytes.and_then(|bytes| u64::try_from(bytes).ok())?;
+    let used = 100 - (u128::from(free) * 100 / u128::from(total)).min(100);
+    let is_in = used >= u128::from(from) && used < u128::from(to);
+    is_in.then(|| format!("{used}% used, {} free", human_bytes(free)))
+}
+
+fn mixed_versions(facts: &Facts) -> Vec<Symptom> {
+    let mut ranges: BTreeMap<&str, BTreeSet<(i16, i16)>> = BTreeMap::new();
+    for feature in facts.features.values().flatten() {
+        ranges.entry(&feature.name).or_default().extend(feature.supported);
+    }
+    let unlike = ranges.into_iter().filter(|(_, ranges)| ranges.len() > 1);
+    let symptom = |(name, ranges): (&str, BTreeSet<(i16, i16)>)| {
+        let ranges: Vec<String> = ranges.iter().map(|(min, max)| format!("{min}-{max}")).collect();
+        Symptom::of(format!("feature {name}"), format!("levels {}", ranges.join(" and ")))
+    };
+    unlike.map(symptom).collect()
+}
+
+fn outdated_feature_levels(facts: &Facts) -> Vec<Symptom> {
+    // A broker that did not report its features may support less.
+    if facts.features.len() < facts.brokers.len() {
+        return Vec::new();
+    }
+    let mut common: BTreeMap<&str, (i16, Option<i16>)> = BTreeMap::new();
+    for feature in facts.features.values().flatten() {
+        let Some((_, max)) = feature.supported else { continue };
+        let known = common.entry(&feature.name).or_insert((max, feature.finalized));
+        known.0 = known.0.min(max);
+    }
+    let below = common.into_iter().filter_map(|(name, (max, now))| {
+        let now = now.filter(|now| *now < max)?;
+        Some(Symptom::of(format!("feature {name}"), format!("at level {now}, all brokers support {max}")))
+    });
+    below.collect()
+}

@@ -1,0 +1,302 @@
+//! Checks of partitions: leaders, replicas, racks and balance.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::Reason;
+use kr_client::cluster_view::{Partition, Topic};
+use kr_collections::CollectMap as _;
+use kr_kafka::finding::{Severity, Symptom};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+
+use super::check::{Check, Rule};
+use crate::facts::{Data, Facts};
+
+/// Checks of this category.
+pub const CHECKS: &[Check] = &[
+    Check {
+        id: "P01",
+        severity: Severity::Error,
+        title: "partition without a leader",
+        fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
+        rule: Rule {
+            needs: &[Data::Topics],
+            judge: |facts| of_partitions(facts, |_, _, p| p.leader.is_none(), "replicas"),
+        },
+    },
+    Check {
+        id: "P02",
+        severity: Severity::Error,
+        title: "fewer replicas in sync than min.insync.replicas",
+        fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |facts| {
+                let is_so = |f: &Facts, t: &Topic, p: &Partition| {
+                    p.leader.is_some() && f.replication(t, p).is_under_min(f.min_isr(t)) == Some(true)
+                };
+                of_partitions(facts, is_so, "in sync")
+            },
+        },
+    },
+    Check {
+        id: "P03",
+        severity: Severity::Warning,
+        title: "in-sync replicas are at min.insync.replicas",
+        fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |facts| {
+                let is_so = |f: &Facts, t: &Topic, p: &Partition| {
+                    let replication = f.replication(t, p);
+                    p.leader.is_some()
+                        && replication.is_under_replicated()
+                        && replication.is_at_min(f.min_isr(t)) == Some(true)
+                };
+                of_partitions(facts, is_so, "in sync")
+            },
+        },
+    },
+    Check {
+        id: "P04",
+        severity: Severity::Warning,
+        title: "under-replicated partition",
+        fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
+        rule: Rule {
+            needs: &[Data::Topics],
+            judge: |facts| {
+                let is_so = |f: &Facts, t: &Topic, p: &Partition| {
+                    p.leader.is_some() && f.replication(t, p).is_under_replicated()
+                };
+                of_partitions(facts, is_so, "in sync")
+            },
+        },
+    },
+    Check {
+        id: "P05",
+        severity: Severity::Warning,
+        title: "topic with one replica",
+        fix: "losing one disk loses its records; run `kr topic set-rf TOPIC 3`",
+        rule: Rule {
+            needs: &[Data::Topics],
+            judge: |facts| of_topics(facts, |f, t| factor(f, t) == Some(1) && f.in_service().count() > 1),
+        },
+    },
+    Check {
+        id: "P06",
+        severity: Severity::Warning,
+        title: "fewer replicas than min.insync.replicas",
+        fix: "acks=all gives fewer copies than intended, and is rejected before Kafka 3.7; increase the replication factor",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |facts| of_topics(facts, |f, t| factor(f, t) < min_isr(f, t)),
+        },
+    },
+    Check {
+        id: "P07",
+        severity: Severity::Warning,
+        title: "replication factor equals min.insync.replicas",
+        fix: "restarting any broker stops producers with acks=all; increase the replication factor",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |facts| of_topics(facts, |f, t| factor(f, t) > Some(1) && factor(f, t) == min_isr(f, t)),
+        },
+    },
+    Check {
+        id: "P08",
+        severity: Severity::Information,
+        title: "min.insync.replicas=1 with several replicas",
+        fix: "acks=all then guarantees a single copy; run `kr topic config set TOPIC min.insync.replicas=2`",
+        rule: Rule {
+            needs: &[Data::Topics, Data::TopicConfigs],
+            judge: |facts| of_topics(facts, |f, t| factor(f, t) >= Some(3) && min_isr(f, t) == Some(1)),
+        },
+    },
+    Check {
+        id: "P09",
+        severity: Severity::Warning,
+        title: "all replicas in one rack",
+        fix: "spread them over racks with `kr reassign plan racks`",
+        rule: Rule { needs: &[Data::Topics], judge: one_rack },
+    },
+    Check {
+        id: "P10",
+        severity: Severity::Information,
+        title: "partitions not led by their preferred leader",
+        fix: "run `kr partition leaders elect --preferred --all`",
+        rule: Rule { needs: &[Data::Topics], judge: leaders_not_preferred },
+    },
+    Check {
+        id: "P11",
+        severity: Severity::Information,
+        title: "broker leads many more partitions than others",
+        fix: "balance the leaders with `kr reassign plan leaders`",
+        rule: Rule {
+            needs: &[Data::Topics],
+            judge: |facts| skew(facts, |_, p| p.leader.into_iter().collect(), "leads"),
+        },
+    },
+    Check {
+        id: "P12",
+        severity: Severity::Information,
+        title: "broker has many more replicas than others",
+        fix: "balance the replicas with `kr reassign plan rebalance`",
+        rule: Rule {
+            needs: &[Data::Topics],
+            judge: |facts| skew(facts, |t, p| facts.target_replicas(t, p), "holds"),
+        },
+    },
+    Check {
+        id: "P13",
+        severity: Severity::Error,
+        title: "replicas on a broker that is not part of the cluster",
+        fix: "bring that broker back, or move its replicas with `kr reassign plan drain ID`",
+        rule: Rule { needs: &[Data::Topics], judge: replicas_on_unknown_brokers },
+    },
+    Check {
+        id: "P14",
+        severity: Severity::Warning,
+        title: "partitions of a topic have different numbers of replicas",
+        fix: "some tolerate fewer failures than others; give all the same number with `kr topic set-rf TOPIC N`",
+        rule: Rule { needs: &[Data::Topics], judge: uneven_replicas },
+    },
+];
+
+/// Returns the configured `min.insync.replicas`.
+fn min_isr(facts: &Facts, topic: &Topic) -> Option<usize> {
+    facts.min_isr(topic).and_then(|min| usize::try_from(min.configured).ok())
+}
+
+/// Returns the lowest number of target replicas among the partitions.
+fn factor(facts: &Facts, topic: &Topic) -> Option<usize> {
+    topic.partitions.iter().map(|partition| facts.target_replicas(topic, partition).len()).min()
+}
+
+/// Returns one observation per topic with the number of affected partitions and the first of them.
+fn of_partitions(
+    facts: &Facts,
+    is_so: impl Fn(&Facts, &Topic, &Partition) -> bool,
+    what: &str,
+) -> Vec<Symptom> {
+    let mut symptoms = Vec::new();
+    for topic in &facts.topics {
+        let mut sick = topic.partitions.iter().filter(|partition| is_so(facts, topic, partition));
+        let Some(first) = sick.next() else { continue };
+        let rest = sick.count();
+        let nodes = if what == "replicas" { &first.replicas } else { &first.isr };
+        let mut seen = format!(
+            "partition {}: {what} {} of {}",
+            first.id,
+            comma_separated(nodes.iter().map(|node| node.0)),
+            comma_separated(first.replicas.iter().map(|node| node.0))
+        );
+        // For partitions with a leader, `kr partition explain` finds the cause by reading the logs.
+        let findings = facts.findings(topic, first);
+        if let Some(finding) = findings.iter().find(|finding| finding.cause != Reason::Unknown) {
+            seen.push_str(&format!("; {}", finding.describe()));
+        }
+        if rest > 0 {
+            seen.push_str(&format!("; and {rest} more partitions"));
+        }
+        symptoms.push(Symptom::of(format!("topic {}", topic.name), seen));
+    }
+    symptoms
+}
+
+fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Symptom> {
+    let topics = facts.topics.iter().filter(|topic| !topic.partitions.is_empty() && is_so(facts, topic));
+    let symptom = |topic: &Topic| {
+        let min = min_isr(facts, topic).map_or("unknown".to_owned(), |min| min.to_string());
+        let seen =
+            format!("replication factor {}, min.insync.replicas {min}", factor(facts, topic).unwrap_or(0));
+        Symptom::of(format!("topic {}", topic.name), seen)
+    };
+    topics.map(symptom).collect()
+}
+
+fn one_rack(facts: &Facts) -> Vec<Symptom> {
+    let racks: BTreeMap<NodeId, &str> =
+        facts.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect_map();
+    let all: BTreeSet<&str> = racks.values().copied().collect();
+    if all.len() < 2 {
+        return Vec::new();
+    }
+    let mut symptoms = Vec::new();
+    for topic in &facts.topics {
+        let crowded = topic.partitions.iter().filter(|partition| {
+            let replicas = facts.target_replicas(topic, partition);
+            let used: BTreeSet<Option<&&str>> = replicas.iter().map(|node| racks.get(node)).collect();
+            replicas.len() > 1 && used.len() == 1 && !used.contains(&None)
+        });
+        let count = crowded.count();
+        if count > 0 {
+            let seen = format!("{count} of {} partitions", topic.partitions.len());
+            symptoms.push(Symptom::of(format!("topic {}", topic.name), seen));
+        }
+    }
+    symptoms
+}
+
+/// Reports leaders that are not the preferred ones although those are in sync, if they are at least a tenth of all partitions.
+fn leaders_not_preferred(facts: &Facts) -> Vec<Symptom> {
+    let all = facts.partitions().count();
+    let is_off = |partition: &Partition| {
+        let electable = partition.replicas.first().filter(|preferred| partition.isr.contains(preferred));
+        partition.leader.zip(electable).is_some_and(|(leader, preferred)| leader != *preferred)
+    };
+    let off = facts.partitions().filter(|(_, partition)| is_off(partition)).count();
+    if off * 10 <= all || off == 0 {
+        return Vec::new();
+    }
+    vec![Symptom::of("cluster", format!("{off} of {all} partitions"))]
+}
+
+/// Reports brokers with at least 50 percent and 10 partitions more than the average.
+fn skew(facts: &Facts, nodes: impl Fn(&Topic, &Partition) -> Vec<NodeId>, verb: &str) -> Vec<Symptom> {
+    let mut counts: BTreeMap<NodeId, usize> = facts.in_service().map(|broker| (broker.id, 0)).collect_map();
+    for (topic, partition) in facts.partitions() {
+        for node in nodes(topic, partition) {
+            if let Some(count) = counts.get_mut(&node) {
+                *count += 1;
+            }
+        }
+    }
+    let mean = counts.values().sum::<usize>() / counts.len().max(1);
+    let is_far = |count: usize| count * 2 > mean * 3 && count > mean + 10;
+    let far = counts.into_iter().filter(|(_, count)| is_far(*count));
+    far.map(|(id, count)| {
+        Symptom::of(format!("broker {id}"), format!("{verb} {count}, the average is {mean}"))
+    })
+    .collect()
+}
+
+fn replicas_on_unknown_brokers(facts: &Facts) -> Vec<Symptom> {
+    let known: BTreeSet<NodeId> = facts.brokers.iter().map(|broker| broker.id).collect();
+    let mut missing: BTreeMap<NodeId, usize> = BTreeMap::new();
+    for (_, partition) in facts.partitions() {
+        for node in partition.replicas.iter().filter(|node| !known.contains(node)) {
+            *missing.entry(*node).or_default() += 1;
+        }
+    }
+    let symptom = |(id, count)| Symptom::of(format!("broker {id}"), counted(count, "replica"));
+    missing.into_iter().map(symptom).collect()
+}
+
+/// Reports topics whose partitions differ in their number of replicas. A reassignment adds replicas before it removes
+/// others, so its partitions do not count.
+fn uneven_replicas(facts: &Facts) -> Vec<Symptom> {
+    let symptom = |topic: &Topic| {
+        let is_moving = |partition: &Partition| facts.reassignment(topic, partition).is_some();
+        let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
+        for partition in topic.partitions.iter().filter(|partition| !is_moving(partition)) {
+            *counts.entry(partition.replicas.len()).or_default() += 1;
+        }
+        let part = |(replicas, count): (&usize, &usize)| {
+            format!("{} with {}", counted(*count, "partition"), counted(*replicas, "replica"))
+        };
+        let seen = || counts.iter().map(part).collect::<Vec<_>>().join(", ");
+        (counts.len() > 1).then(|| Symptom::of(format!("topic {}", topic.name), seen()))
+    };
+    facts.topics.iter().filter_map(symptom).collect()
+}

@@ -1,0 +1,215 @@
+//! Checks of the metadata quorum.
+
+use crate::{FaultTolerance, ReplicaProgress, ReplicaState};
+use kr_client::admin::{QuorumReplica, QuorumStatus};
+use kr_kafka::finding::{Severity, Symptom};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+
+use super::check::{Check, Rule};
+use crate::facts::{Data, Facts};
+use crate::nodes::QuorumView;
+
+/// Maximum difference between clocks in milliseconds. A larger one affects leases and timestamps.
+const SKEW_MS: i64 = 5_000;
+
+/// Checks of this category.
+pub const CHECKS: &[Check] = &[
+    Check {
+        id: "Q01",
+        severity: Severity::Error,
+        title: "the quorum has no leader, or does not answer",
+        fix: "metadata cannot be changed; a majority of the voters must run and reach each other",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                let silent = facts.silent_quorum.iter().map(|why| Symptom::of("quorum", why));
+                let leaderless =
+                    of_quorum(facts, |q| q.leader.is_none().then(|| "no known leader".to_owned()));
+                let mut symptoms: Vec<Symptom> = silent.chain(leaderless).collect();
+                for symptom in &mut symptoms {
+                    facts.nodes.voters.iter().for_each(|voter| symptom.add(&voter.describe()));
+                }
+                symptoms
+            },
+        },
+    },
+    Check {
+        id: "Q02",
+        severity: Severity::Warning,
+        title: "voter is behind",
+        fix: "check its process, network and disk; see `kr quorum replication`",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                let margin = facts.quorum.as_ref().map(|quorum| FaultTolerance::of(quorum, None).describe());
+                let mut symptoms = behind(facts, |quorum| &quorum.voters, "voter");
+                symptoms.iter_mut().for_each(|symptom| symptom.add(margin.as_deref().unwrap_or_default()));
+                symptoms
+            },
+        },
+    },
+    Check {
+        id: "Q03",
+        severity: Severity::Warning,
+        title: "observer is behind",
+        fix: "a broker that is behind uses outdated metadata; see `kr quorum replication` and its log",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| behind(facts, |quorum| &quorum.observers, "observer"),
+        },
+    },
+    Check {
+        id: "Q04",
+        severity: Severity::Information,
+        title: "even number of voters",
+        fix: "the last voter does not increase the number of tolerated failures; use an odd number",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                of_quorum(facts, |q| {
+                    let count = q.voters.len();
+                    (count > 0 && count % 2 == 0).then(|| format!("{count} voters"))
+                })
+            },
+        },
+    },
+    Check {
+        id: "Q05",
+        severity: Severity::Warning,
+        title: "single voter for several brokers",
+        fix: "if it fails, metadata cannot be changed; run 3 controllers",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                let brokers = facts.brokers.len();
+                of_quorum(facts, |q| {
+                    (q.voters.len() == 1 && brokers > 1).then(|| format!("1 voter, {brokers} brokers"))
+                })
+            },
+        },
+    },
+    Check {
+        id: "Q06",
+        severity: Severity::Warning,
+        title: "clocks differ",
+        fix: "synchronize them with NTP; otherwise timestamps, retention and time lags are wrong",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                let now = facts.now_ms;
+                of_quorum(facts, |q| {
+                    let replicas = q.voters.iter().chain(&q.observers);
+                    let leader = replicas.clone().find(|replica| Some(replica.id) == q.leader)?;
+                    let skew = leader.last_fetch_ms.filter(|ms| *ms > 0)? - now;
+                    let side = if skew > 0 { "ahead of" } else { "behind" };
+                    (skew.abs() > SKEW_MS)
+                        .then(|| format!("the leader's clock is {} ms {side} this machine's", skew.abs()))
+                })
+            },
+        },
+    },
+    Check {
+        id: "Q07",
+        severity: Severity::Information,
+        title: "metadata is stored in ZooKeeper",
+        fix: "Apache Kafka 4.0 and newer require KRaft; see `kr migrate`",
+        rule: Rule {
+            needs: &[],
+            judge: |facts| {
+                if facts.is_zookeeper {
+                    vec![Symptom::of("cluster", "no metadata quorum")]
+                } else {
+                    Vec::new()
+                }
+            },
+        },
+    },
+    Check {
+        id: "Q08",
+        severity: Severity::Error,
+        title: "bootstrap servers follow different quorums",
+        fix: "check the list of servers; if it is right, nodes were formatted separately, and each part has its own topics",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| split_quorums(facts).into_iter().map(|seen| Symptom::of("quorum", seen)).collect(),
+        },
+    },
+    Check {
+        id: "Q09",
+        severity: Severity::Warning,
+        title: "voter has lost its disk",
+        fix: "it runs with a new directory and has no vote; run `kr quorum remove ID`, then `kr quorum add ID`",
+        rule: Rule {
+            needs: &[Data::Quorum],
+            judge: |facts| {
+                replaced_disks(facts).map(|(id, seen)| Symptom::of(format!("voter {id}"), seen)).collect()
+            },
+        },
+    },
+];
+
+/// Describes the quorum of each bootstrap server if two have no voter in common, or belong to different clusters. Leaders
+/// alone may differ during an election.
+pub(crate) fn split_quorums(facts: &Facts) -> Vec<String> {
+    let views = &facts.nodes.quorums;
+    let differ = |one: &QuorumView, other: &QuorumView| {
+        one.voters.iter().all(|voter| !other.voters.contains(voter))
+            || one.cluster_id.as_ref().zip(other.cluster_id.as_ref()).is_some_and(|(one, other)| one != other)
+    };
+    let describe = |view: &QuorumView| {
+        let voters = comma_separated(view.voters.iter().map(|(id, _)| id));
+        let cluster = view.cluster_id.as_ref().map(|id| format!(" in cluster {id}")).unwrap_or_default();
+        format!("{} follows leader {} of voters {voters}{cluster}", view.address, view.leader)
+    };
+    views
+        .iter()
+        .filter(|one| views.iter().any(|other| one.address != other.address && differ(one, other)))
+        .map(describe)
+        .collect()
+}
+
+/// Returns the silent voters whose node fetches as an observer with another directory (KIP-853), with that evidence.
+pub(crate) fn replaced_disks(facts: &Facts) -> impl Iterator<Item = (NodeId, String)> {
+    facts.quorum.iter().flat_map(|quorum| {
+        let is_silent =
+            |replica: &QuorumReplica| ReplicaProgress::of(quorum, replica).state() == ReplicaState::Silent;
+        quorum.voters.iter().filter(move |voter| is_silent(voter)).filter_map(move |voter| {
+            let observer =
+                quorum.observers.iter().find(|observer| observer.id == voter.id && !is_silent(observer))?;
+            let (old, new) = voter.directory.zip(observer.directory).filter(|(old, new)| old != new)?;
+            Some((
+                voter.id,
+                format!("the voter has directory {old}, but the node fetches as an observer with {new}"),
+            ))
+        })
+    })
+}
+
+fn of_quorum(facts: &Facts, seen: impl Fn(&QuorumStatus) -> Option<String>) -> Vec<Symptom> {
+    let seen = facts.quorum.as_ref().and_then(seen);
+    seen.map(|seen| Symptom::of("quorum", seen)).into_iter().collect()
+}
+
+fn behind(facts: &Facts, replicas: impl Fn(&QuorumStatus) -> &[QuorumReplica], role: &str) -> Vec<Symptom> {
+    let Some(quorum) = facts.quorum.as_ref().filter(|quorum| quorum.leader.is_some()) else {
+        return Vec::new();
+    };
+    let symptom = |replica: &QuorumReplica| {
+        let progress = ReplicaProgress::of(quorum, replica);
+        let seen = match progress.state() {
+            ReplicaState::Current | ReplicaState::Unknown => return None,
+            ReplicaState::Behind => {
+                format!("{} behind the leader", counted(progress.lag.unwrap_or(0), "record"))
+            }
+            ReplicaState::Silent => match progress.fetch_age {
+                Some(age) => format!("last fetch {} ms ago", age.as_millis()),
+                None => "has not fetched from the leader".to_owned(),
+            },
+        };
+        Some(Symptom::of(format!("{role} {}", replica.id), seen))
+    };
+    let followers = replicas(quorum).iter().filter(|replica| Some(replica.id) != quorum.leader);
+    followers.filter_map(symptom).collect()
+}

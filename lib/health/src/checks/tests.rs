@@ -1,0 +1,322 @@
+//! Tests that each check finds its problem, and nothing in a healthy cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::CauseKind::*;
+use crate::{BlockingTransaction, CauseKind, GroupProblem, GroupSummary, GroupVerdict, TopicLag};
+use kr_client::admin::{ClusterNode, QuorumReplica, QuorumStatus, Reassignment, TopicPartition};
+use kr_client::cluster_view::{Partition, Topic};
+use kr_client::options::Address;
+use kr_client::versions::Feature;
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
+
+use super::checks;
+use crate::facts::Facts;
+use crate::nodes::*;
+
+const NOW: i64 = 1_700_000_000_000;
+
+pub(crate) fn nodes(ids: &[i32]) -> Vec<NodeId> {
+    ids.iter().copied().map(NodeId).collect()
+}
+
+pub(crate) fn settings(pairs: &[(&str, &str, bool)]) -> Settings {
+    let setting = |(key, value, is_own): &(&str, &str, bool)| {
+        ((*key).to_owned(), Setting { value: (*value).to_owned(), is_own: *is_own })
+    };
+    pairs.iter().map(setting).collect()
+}
+
+pub(crate) fn partition(id: i32, replicas: &[i32]) -> Partition {
+    Partition {
+        id: PartitionId(id),
+        leader: replicas.first().copied().map(NodeId),
+        leader_epoch: Some(LeaderEpoch(1)),
+        replicas: nodes(replicas),
+        isr: nodes(replicas),
+        offline: Vec::new(),
+    }
+}
+
+fn replica(id: i32) -> QuorumReplica {
+    QuorumReplica {
+        id: NodeId(id),
+        directory: None,
+        log_end_offset: Some(Offset(100)),
+        last_fetch_ms: Some(NOW),
+        last_caught_up_ms: Some(NOW),
+    }
+}
+
+/// Returns the data of a healthy cluster with three brokers on three racks and a topic with three partitions.
+pub(crate) fn healthy() -> Facts {
+    let broker = |id: i32| ClusterNode {
+        id: NodeId(id),
+        address: Address { host: format!("broker-{id}"), port: 9092 },
+        rack: Some(format!("r{id}")),
+        is_fenced: Some(false),
+    };
+    let feature =
+        || Feature { name: "metadata.version".to_owned(), supported: Some((7, 25)), finalized: Some(25) };
+    let dir =
+        || Disk { path: "/data".to_owned(), failure: None, total_bytes: Some(100), usable_bytes: Some(60) };
+    let orders = Topic {
+        name: "orders".to_owned(),
+        id: None,
+        is_internal: false,
+        partitions: vec![partition(0, &[1, 2, 3]), partition(1, &[2, 3, 1]), partition(2, &[3, 1, 2])],
+    };
+    let offsets = Topic {
+        name: "__consumer_offsets".to_owned(),
+        is_internal: true,
+        partitions: vec![partition(0, &[1, 2, 3])],
+        ..orders.clone()
+    };
+    let of_topic = || settings(&[("min.insync.replicas", "2", false), ("cleanup.policy", "compact", true)]);
+    let of_broker = || {
+        settings(&[
+            ("auto.create.topics.enable", "false", false),
+            ("default.replication.factor", "3", false),
+            ("offsets.topic.replication.factor", "3", false),
+            ("unclean.leader.election.enable", "false", false),
+        ])
+    };
+    let each = [1, 2, 3].map(NodeId);
+    Facts {
+        brokers: [1, 2, 3].map(broker).into(),
+        topics: vec![offsets, orders],
+        topic_configs: ["orders", "__consumer_offsets"].map(|name| (name.to_owned(), of_topic())).into(),
+        nodes: NodeFacts {
+            configs: each.map(|id| (id, of_broker())).into(),
+            log_dirs: each.map(|id| (id, vec![dir()])).into(),
+            ..NodeFacts::default()
+        },
+        features: each.map(|id| (id, vec![feature()])).into(),
+        quorum: Some(QuorumStatus {
+            leader: Some(NodeId(1)),
+            leader_epoch: Some(LeaderEpoch(4)),
+            high_watermark: Some(Offset(100)),
+            voters: [1, 2, 3].map(replica).into(),
+            observers: Vec::new(),
+            nodes: Vec::new(),
+        }),
+        under_way: Some(BTreeMap::new()),
+        now_ms: NOW,
+        ..Facts::default()
+    }
+}
+
+fn found(facts: &Facts) -> Vec<&'static str> {
+    let sick = checks().filter(|check| !(check.rule.judge)(facts).is_empty());
+    sick.map(|check| check.id).collect()
+}
+
+#[test]
+fn healthy_cluster_has_no_findings() {
+    assert_eq!(found(&healthy()), [""; 0]);
+}
+
+#[test]
+fn ids_are_unique_and_every_check_suggests_a_fix() {
+    let ids: BTreeSet<&str> = checks().map(|check| check.id).collect();
+    assert_eq!(ids.len(), checks().count());
+    assert!(checks().all(|check| !check.fix.is_empty() && !check.title.is_empty()));
+}
+
+/// Id of a check, and a change that causes its problem in a healthy cluster.
+pub(crate) type Case = (&'static str, fn(&mut Facts));
+
+pub(crate) fn orders(facts: &mut Facts) -> &mut Topic {
+    &mut facts.topics[1]
+}
+
+pub(crate) fn moving(facts: &mut Facts, adding: i32) {
+    let name = TopicPartition::new("orders", PartitionId(0));
+    let moving =
+        Reassignment { replicas: nodes(&[1, 2, 3, adding]), adding: nodes(&[adding]), removing: Vec::new() };
+    facts.under_way = Some(BTreeMap::from([(name, moving)]));
+}
+
+fn many(facts: &mut Facts, replicas: &[i32]) {
+    orders(facts).partitions = (0..60).map(|id| partition(id, replicas)).collect();
+}
+
+pub(crate) const CASES: &[Case] = &[
+    ("P01", |f| {
+        orders(f).partitions[0].leader = None;
+    }),
+    ("P02", |f| orders(f).partitions[0].isr = nodes(&[1])),
+    ("P03", |f| orders(f).partitions[0].isr = nodes(&[1, 2])),
+    ("P04", |f| orders(f).partitions[0].isr = nodes(&[1, 2])),
+    ("P05", |f| orders(f).partitions[0] = partition(0, &[1])),
+    ("P06", |f| orders(f).partitions[0] = partition(0, &[1])),
+    ("P07", |f| orders(f).partitions[0] = partition(0, &[1, 2])),
+    ("P08", |f| {
+        f.topic_configs.insert("orders".to_owned(), settings(&[("min.insync.replicas", "1", false)]));
+    }),
+    ("P09", |f| {
+        f.brokers[1].rack = f.brokers[0].rack.clone();
+        orders(f).partitions[0] = partition(0, &[1, 2]);
+    }),
+    ("P10", |f| orders(f).partitions[0].leader = Some(NodeId(2))),
+    ("P11", |f| many(f, &[1, 2, 3])),
+    ("P12", |f| many(f, &[1])),
+    ("P13", |f| orders(f).partitions[0] = partition(0, &[1, 2, 9])),
+    ("P14", |f| orders(f).partitions[0] = partition(0, &[1, 2])),
+    ("B01", |f| f.brokers[2].is_fenced = Some(true)),
+    ("B02", |f| {
+        f.unreachable.insert(NodeId(3), "connection refused".to_owned());
+    }),
+    ("B03", |f| {
+        f.nodes.log_dirs.get_mut(&NodeId(1)).unwrap()[0].failure = Some("KAFKA_STORAGE_ERROR".to_owned());
+    }),
+    ("B04", |f| f.nodes.log_dirs.get_mut(&NodeId(1)).unwrap()[0].usable_bytes = Some(5)),
+    ("B05", |f| f.nodes.log_dirs.get_mut(&NodeId(1)).unwrap()[0].usable_bytes = Some(15)),
+    ("B06", |f| f.features.get_mut(&NodeId(1)).unwrap()[0].supported = Some((7, 27))),
+    ("B07", |f| f.brokers[0].rack = None),
+    ("B08", |f| {
+        f.features.values_mut().for_each(|features| features[0].supported = Some((7, 27)));
+    }),
+    ("S01", |f| {
+        let setting = Setting { value: "true".to_owned(), is_own: true };
+        let of_orders = f.topic_configs.get_mut("orders").unwrap();
+        of_orders.insert("unclean.leader.election.enable".to_owned(), setting);
+    }),
+    ("S02", |f| set_everywhere(f, "auto.create.topics.enable", "true")),
+    ("S03", |f| set_everywhere(f, "default.replication.factor", "1")),
+    ("S04", |f| {
+        let settings = f.nodes.configs.get_mut(&NodeId(1)).unwrap();
+        settings.get_mut("default.replication.factor").unwrap().value = "2".to_owned();
+    }),
+    ("S05", |f| f.topics[0].partitions[0] = partition(0, &[1])),
+    ("S06", |f| {
+        let settings = f.topic_configs.get_mut("__consumer_offsets").unwrap();
+        settings.get_mut("cleanup.policy").unwrap().value = "delete".to_owned();
+    }),
+    ("S07", |f| {
+        f.topics.remove(0);
+        set_everywhere(f, "offsets.topic.replication.factor", "4");
+    }),
+    ("Q01", |f| f.quorum.as_mut().unwrap().leader = None),
+    ("Q02", |f| f.quorum.as_mut().unwrap().voters[1].last_fetch_ms = Some(NOW - 60_000)),
+    ("Q03", |f| {
+        let late = QuorumReplica { last_caught_up_ms: None, log_end_offset: Some(Offset(9)), ..replica(4) };
+        f.quorum.as_mut().unwrap().observers.push(late);
+    }),
+    ("Q04", |f| f.quorum.as_mut().unwrap().voters.truncate(2)),
+    ("Q05", |f| f.quorum.as_mut().unwrap().voters.truncate(1)),
+    ("Q06", |f| f.now_ms -= 60_000),
+    ("Q07", |f| {
+        f.quorum = None;
+        f.is_zookeeper = true;
+    }),
+    ("A01", |f| moving(f, 2)),
+    ("A02", |f| {
+        let setting = Setting { value: "*".to_owned(), is_own: true };
+        let of_orders = f.topic_configs.get_mut("orders").unwrap();
+        of_orders.insert("leader.replication.throttled.replicas".to_owned(), setting);
+    }),
+    ("A03", |f| moving(f, 9)),
+    ("A04", |f| {
+        f.groups.push(
+            GroupSummary { state: "PreparingRebalance".to_owned(), problem: None, ..group(StuckGroup) }
+                .into(),
+        )
+    }),
+    ("A05", |f| f.groups.push(group(StuckRebalance).into())),
+    ("G01", |f| f.groups.push(group(StuckGroup).into())),
+    ("G02", |f| f.groups.push(group(SlowGroup).into())),
+    ("G03", |f| f.groups.push(group(StoppedGroup).into())),
+    ("G04", |f| f.groups.push(group(RebalanceLoop).into())),
+    ("G05", |f| f.groups.push(group(ExpiringRecords).into())),
+    ("G06", |f| f.groups.push(group(LostRecords).into())),
+    ("G07", |f| f.groups.push(group(BlockedGroup).into())),
+    ("G08", |f| {
+        let topic =
+            TopicLag { topic: "old".into(), lag: Default::default(), unread_since: None, is_abandoned: true };
+        f.groups.push(GroupSummary { topics: vec![topic], problem: None, ..group(StuckGroup) }.into());
+    }),
+    ("Q08", |f| f.nodes.quorums = vec![view(1, &[1]), view(2, &[2])]),
+    ("Q09", |f| {
+        let [old, new] = ["MkU3OEVBNTcwNTJENDM2Qg", "S3ItSW50ZXJvcC1TdWl0ZQ"]
+            .map(|id| kr_wire::ids::parse_uuid_text(id).map(kr_wire::ids::DirectoryId));
+        let quorum = f.quorum.as_mut().unwrap();
+        quorum.voters[1] = QuorumReplica { directory: old, last_fetch_ms: Some(0), ..replica(2) };
+        quorum.observers.push(QuorumReplica { directory: new, ..replica(2) });
+    }),
+    ("A06", |f| f.transactions.push(transaction(None))),
+    ("A07", |f| f.transactions.push(transaction(Some("transactional ids may be missing")))),
+];
+
+pub(crate) fn view(leader: i32, voters: &[i32]) -> QuorumView {
+    let voters = voters.iter().map(|id| (NodeId(*id), None)).collect();
+    QuorumView { address: format!("broker-{leader}:9092"), cluster_id: None, leader: NodeId(leader), voters }
+}
+
+/// Returns the group `billing` with a problem in `orders-0`.
+pub(crate) fn group(kind: CauseKind) -> GroupSummary {
+    let stalled = vec![TopicPartition::new("orders", PartitionId(0))];
+    let problem = Some(GroupProblem { kind, is_alarm: true, evidence: Vec::new(), stalled });
+    GroupSummary {
+        id: "billing".into(),
+        at_ms: NOW,
+        state: "Stable".to_owned(),
+        members: 1,
+        verdict: GroupVerdict::Stuck,
+        topics: Vec::new(),
+        stuck: None,
+        problem,
+    }
+}
+
+pub(crate) fn transaction(doubt: Option<&str>) -> BlockingTransaction {
+    let (topic_partition, doubt) = (TopicPartition::new("orders", PartitionId(0)), doubt.map(str::to_owned));
+    BlockingTransaction { topic_partition, producer_id: 7, last_stable_offset: 4, held_back: 6, doubt }
+}
+
+fn set_everywhere(facts: &mut Facts, key: &str, value: &str) {
+    for settings in facts.nodes.configs.values_mut() {
+        settings.get_mut(key).unwrap().value = value.to_owned();
+    }
+}
+
+#[test]
+fn replicas_that_are_being_added_are_not_missing() {
+    let mut facts = healthy();
+    moving(&mut facts, 4);
+    orders(&mut facts).partitions[0].replicas = nodes(&[1, 2, 3, 4]);
+    // Broker 4 does not exist, and a reassignment is in progress.
+    assert_eq!(found(&facts), ["P13", "A01", "A03"]);
+    orders(&mut facts).partitions[0].isr = nodes(&[1, 2]);
+    assert!(found(&facts).contains(&"P04"));
+}
+
+#[test]
+fn every_check_finds_its_problem() {
+    for (id, make_sick) in CASES {
+        let mut facts = healthy();
+        make_sick(&mut facts);
+        assert!(found(&facts).contains(id), "{id}: found {:?}", found(&facts));
+    }
+    let tried: BTreeSet<&str> = CASES.iter().map(|(id, _)| *id).collect();
+    let all: BTreeSet<&str> = checks().map(|check| check.id).collect();
+    assert_eq!(tried, all);
+}
+
+#[test]
+fn missing_brokers_cause_no_findings_about_racks_or_preferred_leaders() {
+    let mut facts = healthy();
+    orders(&mut facts).partitions = (0..3).map(|id| partition(id, &[7, 8, 9])).collect();
+    for partition in &mut orders(&mut facts).partitions {
+        (partition.leader, partition.isr) = (Some(NodeId(8)), nodes(&[8, 9]));
+    }
+    assert_eq!(found(&facts), ["P03", "P04", "P13"]);
+}
+
+#[test]
+fn offsets_topic_that_exists_or_can_be_created_is_no_problem() {
+    let (mut new, mut shrunk) = (healthy(), healthy());
+    new.topics.remove(0);
+    set_everywhere(&mut shrunk, "offsets.topic.replication.factor", "4");
+    assert!(!found(&new).contains(&"S07") && !found(&shrunk).contains(&"S07"));
+}

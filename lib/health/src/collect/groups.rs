@@ -1,0 +1,282 @@
+//! Requests that observe groups, and that add the facts which only some findings need.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_collections::{CollectMap as _, OrderBy as _};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::{NodeId, Offset};
+
+use super::nodes::config_values;
+use crate::group::evidence::MARKERS_MAX;
+use crate::group::progress::stays_blocked;
+use crate::{GroupEvidence, GroupObservation, NextRecord, Since};
+use kr_client::Client;
+use kr_client::Error;
+use kr_client::admin::{
+    ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position, Positions, Subscription,
+    TopicPartition,
+};
+use kr_client::cluster_view::Topic;
+
+/// Size that a fetch is expected to return for one partition before any size is known: one large batch.
+const FIRST_RECORD_BYTES: usize = 256 * 1024;
+
+/// Age of an unread record from which it is compared with the retention of its topic.
+const OLD_AFTER_MS: i64 = 15_000;
+
+/// Description of a group with its positions, which may be unavailable on their own.
+pub type GroupPositions = (GroupDescription, Result<Positions, Error>);
+
+/// Limits for reading the first unread records of groups.
+#[derive(Clone, Copy, Debug)]
+pub struct RecordLookup {
+    /// Maximum number of fetches per leader. A fetch returns only one position per partition.
+    pub rounds: usize,
+    /// Number of fetched bytes after which no further fetch starts.
+    pub bytes: usize,
+}
+
+/// Describes groups and reads their positions, with one round of requests for all. Leaders that are `silent` are
+/// not asked, so the bounds of their logs are unknown.
+pub async fn group_positions(
+    client: &Client,
+    names: &[String],
+    silent: &BTreeSet<NodeId>,
+) -> Result<BTreeMap<String, Result<GroupPositions, Error>>, Error> {
+    if names.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let groups = client.describe_groups(names).await;
+    let subscriptions = groups
+        .iter()
+        .filter_map(|(name, group)| Some((name.clone(), Subscription::from(group.as_ref().ok()?))))
+        .collect_map();
+    let has_silent_leader = |partition: &TopicPartition| {
+        let leader = client.view().leader(&partition.topic, partition.partition);
+        leader.is_some_and(|(leader, _)| silent.contains(&leader))
+    };
+    let (mut asked, mut skipped) = (BTreeMap::new(), BTreeMap::new());
+    for (name, consumed) in client.consumed_partitions(&subscriptions, None).await? {
+        let unreachable = consumed.map(|consumed| {
+            let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
+                consumed.into_iter().partition(|(partition, _)| has_silent_leader(partition));
+            asked.insert(name.clone(), reachable);
+            unreachable
+        });
+        skipped.insert(name, unreachable);
+    }
+    let mut answered = client.positions(asked, false).await;
+    add_stable_ends(client, &mut answered).await;
+    let mut positions = |name: &str| -> Result<Positions, Error> {
+        let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
+        let unknown = |(partition, committed)| (partition, Position { committed, ..Position::default() });
+        Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect_map())
+    };
+    let with_positions = groups.into_iter().map(|(name, group)| {
+        let group = group.map(|group| (group, positions(&name)));
+        (name, group)
+    });
+    Ok(with_positions.collect_map())
+}
+
+/// Adds the last stable offsets where a group has something to read.
+async fn add_stable_ends(client: &Client, groups: &mut BTreeMap<String, Positions>) {
+    let lagging = groups
+        .values()
+        .flatten()
+        .filter(|(_, position)| position.log.end.is_some() && position.unread() != Some(0));
+    let ends = offsets(
+        client,
+        lagging.map(|(partition, _)| partition).collect(),
+        OffsetSpec::Latest,
+        IsolationLevel::ReadCommitted,
+    )
+    .await;
+    for (partition, position) in groups.values_mut().flatten() {
+        position.log.stable_end = ends.get(partition).copied().flatten();
+    }
+}
+
+/// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.
+pub(super) async fn offsets(
+    client: &Client,
+    partitions: BTreeSet<&TopicPartition>,
+    at: OffsetSpec,
+    isolation: IsolationLevel,
+) -> BTreeMap<TopicPartition, Option<Offset>> {
+    if partitions.is_empty() {
+        return BTreeMap::new();
+    }
+    let wanted: Vec<_> = partitions.into_iter().map(|partition| (partition.clone(), at)).collect();
+    let found = client.offsets_now(&wanted, isolation).await.into_iter();
+    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect_map()
+}
+
+/// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.
+/// Records that the observations already have are not read again.
+pub async fn read_next_records(
+    client: &Client,
+    observations: &mut [&mut GroupObservation],
+    lookup: RecordLookup,
+) {
+    let mut wanted = wanted_records(observations);
+    let (mut left, mut largest) = (lookup.bytes, None);
+    for _ in 0..lookup.rounds {
+        if wanted.is_empty() || left == 0 {
+            break;
+        }
+        let count = (left / largest.unwrap_or(FIRST_RECORD_BYTES).max(1)).max(1);
+        let mut round: BTreeMap<TopicPartition, Offset> = BTreeMap::new();
+        for record in &wanted {
+            if round.len() < count {
+                round.entry(record.partition.clone()).or_insert(record.offset);
+            }
+        }
+        let found = client.find_record_times(&round, IsolationLevel::ReadUncommitted).await;
+        let sizes = found.values().filter_map(|found| Some(found.as_ref().ok()?.as_ref()?.fetched_bytes));
+        left = left.saturating_sub(sizes.clone().sum());
+        largest = largest.max(sizes.max());
+        for record in wanted.extract_if(.., |record| round.get(&record.partition) == Some(&record.offset)) {
+            let seen = &mut *observations[record.observation];
+            let result = found.get(&record.partition);
+            if record.may_be_markers {
+                client.note_denials("timestamps of records", result);
+            }
+            let next = match result {
+                Some(Ok(next)) => next.map_or(NextRecord::Missing, NextRecord::Found),
+                Some(Err(error)) if error.required_right().is_some() => {
+                    NextRecord::Denied { at_ms: seen.at_ms, reason: error.to_string() }
+                }
+                _ => continue,
+            };
+            seen.times.partitions.entry(record.partition).or_default().set_next(next);
+        }
+    }
+}
+
+/// Adds the partitions of the subscribed topics, the reasons for unknown ends, and the producers that block a group.
+pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
+    let without_end = |case: &GroupEvidence| -> Vec<TopicPartition> {
+        let unknown = case.second.positions.iter().filter(|(_, position)| position.log.end.is_none());
+        unknown.map(|(partition, _)| partition.clone()).collect()
+    };
+    let unknown: Vec<TopicPartition> = cases.iter().flat_map(without_end).collect();
+    let names: BTreeSet<&str> = unknown.iter().map(|partition| &*partition.topic).collect();
+    let topics: Result<Topics, Error> = match names.is_empty() {
+        true => Ok(Topics::new()),
+        false => client.describe_topics(&Vec::from_iter(names)).await.map(Topics::from_iter),
+    };
+    let blocked = |case: &GroupEvidence| -> Vec<TopicPartition> {
+        let is_held = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
+        case.second.positions.keys().filter(is_held).cloned().collect()
+    };
+    let held: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked).collect();
+    let mut open = BTreeMap::new();
+    for (partition, producers) in client.describe_producers(&held, None).await {
+        let mut producers = producers.unwrap_or_default();
+        producers.retain(|producer| producer.transaction_start.is_some());
+        open.insert(partition, producers);
+    }
+    add_retention(client, cases).await;
+    for case in cases {
+        case.subscribed = subscribed(&case.second);
+        case.unreadable = without_end(case)
+            .into_iter()
+            .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
+            .collect_map();
+        case.open = blocked(case)
+            .into_iter()
+            .filter_map(|partition| Some((partition.clone(), open.get(&partition)?.clone())))
+            .collect_map();
+    }
+}
+
+/// Adds `retention.ms` of the topics in which records have waited for a while.
+async fn add_retention(client: &Client, cases: &mut [GroupEvidence]) {
+    let with_old_records = |case: &GroupEvidence| -> BTreeSet<String> {
+        let is_old = |since: Since| !case.is_provisional && case.second.at_ms - since.at_ms >= OLD_AFTER_MS;
+        let old = case.second.times.partitions.iter().filter(|(_, times)| times.unread.is_some_and(is_old));
+        old.map(|(partition, _)| partition.topic.to_string()).collect()
+    };
+    let topics: BTreeSet<String> = cases.iter().flat_map(with_old_records).collect();
+    let configs = config_values(
+        client,
+        topics.into_iter().map(ConfigTarget::Topic),
+        &["retention.ms", "cleanup.policy"],
+    )
+    .await;
+    let retention = |topic: String| {
+        let values = configs.get(&topic)?;
+        let ms = values.get("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)?;
+        values.get("cleanup.policy")?.contains("delete").then_some((topic, ms))
+    };
+    for case in cases {
+        case.retention_ms = with_old_records(case).into_iter().filter_map(retention).collect_map();
+    }
+}
+
+/// Topics by name, or the reason why they cannot be described.
+type Topics = BTreeMap<String, Result<Topic, Error>>;
+
+/// Returns the reason why only this client cannot read a partition. `None` if no client can.
+fn why_unreadable(partition: &TopicPartition, topics: &Result<Topics, Error>) -> Option<String> {
+    let topics = match topics {
+        Ok(topics) => topics,
+        Err(error) => return Some(error.with_causes()),
+    };
+    match topics.get(&*partition.topic)? {
+        Ok(topic) => {
+            let leader = topic.partition(partition.partition)?.leader?;
+            Some(format!("its leader, broker {leader}, does not answer"))
+        }
+        Err(error) => error.unknown_resource().is_none().then(|| error.with_causes()),
+    }
+}
+
+/// Returns the partitions of the topics to which members subscribe. The positions contain all of them.
+fn subscribed(seen: &GroupObservation) -> BTreeMap<String, Vec<TopicPartition>> {
+    let names = seen.group.members.iter().flat_map(|member| member.topics.iter().flatten());
+    let mut topics: BTreeMap<String, Vec<TopicPartition>> =
+        names.map(|name| (name.clone(), Vec::new())).collect_map();
+    for partition in seen.positions.keys() {
+        if let Some(partitions) = topics.get_mut(&*partition.topic) {
+            partitions.push(partition.clone());
+        }
+    }
+    topics
+}
+
+/// First unread record of a group in a partition.
+#[derive(Debug)]
+struct WantedRecord {
+    /// Index of the group's observation.
+    observation: usize,
+    partition: TopicPartition,
+    offset: Offset,
+    /// True if the lag is small and does not move, so that the verdict depends on this record.
+    may_be_markers: bool,
+}
+
+/// Returns the records to read, most important first: those that decide a verdict, then those of stalled partitions,
+/// then the partitions with the most lag of each group in turn.
+fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
+    let mut wanted = Vec::new();
+    for (observation, seen) in observations.iter().enumerate() {
+        let mut lagging: Vec<_> =
+            seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
+        lagging.order_by_key(|(_, position)| Reverse(position.lag()));
+        let unread = lagging.into_iter().filter_map(|(partition, position)| {
+            let times = seen.times.partitions.get(partition).filter(|times| times.next.is_none())?;
+            let is_stalled = times.committed.at_ms < seen.at_ms;
+            let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
+            let offset = position.next_offset().filter(|_| position.log.end.is_some())?;
+            let record = WantedRecord { observation, partition: partition.clone(), offset, may_be_markers };
+            let is_estimated = times.unread.is_some_and(|unread| unread.is_exact);
+            (is_stalled || !is_estimated).then_some((is_stalled, record))
+        });
+        wanted.extend(unread.enumerate());
+    }
+    wanted.order_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
+    wanted.into_iter().map(|(_, (_, record))| record).collect()
+}

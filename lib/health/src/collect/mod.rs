@@ -1,0 +1,13 @@
+//! Requests for the facts that the metadata does not show. This is the only module of the crate that does I/O.
+
+mod groups;
+mod nodes;
+mod readiness;
+mod transactions;
+mod watch;
+
+pub use groups::{GroupPositions, RecordLookup, add_group_facts, group_positions, read_next_records};
+pub use nodes::{NodeRequest, config_values, configs, probe_broker, probe_voters};
+pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
+pub use transactions::{Survey, blocking_transactions};
+pub use watch::GroupSurvey;

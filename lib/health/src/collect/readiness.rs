@@ -1,0 +1,139 @@
+//! Requests that confirm that all replicas are in sync and that all voters follow. Each check returns its result with a
+//! description of the current state.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+use kr_wire::ids::NodeId;
+use tokio::time::timeout;
+
+use crate::{AddedReplicas, FaultTolerance, Replication};
+use kr_client::Error;
+use kr_client::cluster_view::{Partition, Topic};
+use kr_client::connection::raw::dial;
+use kr_client::{Client, Route, Topics};
+
+/// Maximum time to wait for one node.
+const NODE_WAIT: Duration = Duration::from_secs(3);
+
+/// Returns true if every broker confirms that all replicas of a topic, or of all topics, are in sync.
+///
+/// # Errors
+/// The topics cannot be read.
+pub async fn is_isr_full(client: &Client, name: Option<&str>) -> Result<(bool, String), Error> {
+    let topics = match name {
+        None => client.list_topics().await?,
+        Some(name) => match client.find_topic(name).await? {
+            Some(topic) => vec![topic],
+            None => return Ok((false, "the topic does not exist".to_owned())),
+        },
+    };
+    let added = added_replicas(client, &topics).await;
+    let (holds, seen) = isr(&topics, &added);
+    let doubt = if holds { unconfirmed_reason(client, name, &added).await } else { None };
+    Ok(doubt.map_or((holds, seen), |doubt| (false, doubt)))
+}
+
+/// Returns true if all voters follow the leader. A voter that has just been stopped may still seem to follow, so its
+/// listener is checked if the address is known.
+///
+/// # Errors
+/// The quorum cannot be described.
+pub async fn is_quorum_full(client: &Client) -> Result<(bool, String), Error> {
+    let status = client.describe_quorum_now(Route::Any).await?;
+    if status.leader.is_none() {
+        return Ok((false, "the quorum has no leader".to_owned()));
+    }
+    let mut missing: BTreeSet<NodeId> = FaultTolerance::of(&status, None).lost.into_iter().collect();
+    for node in &status.nodes {
+        let Some((_, address)) = node.listeners.first() else { continue };
+        let connecting = dial(address, &client.options().tunnel);
+        // Other errors concern the network, and do not show that the voter is down.
+        let refused = |error: &io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
+        if matches!(timeout(NODE_WAIT, connecting).await, Ok(Err(error)) if refused(&error)) {
+            missing.insert(node.id);
+        }
+    }
+    let names: Vec<String> = missing.iter().map(NodeId::to_string).collect();
+    let seen = match names.len() {
+        0 => format!("all {} voters follow", status.voters.len()),
+        _ => format!("{} of {} voters do not follow: {}", names.len(), status.voters.len(), names.join(", ")),
+    };
+    Ok((missing.is_empty(), seen))
+}
+
+/// Returns the replicas that reassignments are adding. If these are unknown, all replicas out of sync count as missing.
+pub async fn added_replicas<'a>(
+    client: &'a Client,
+    topics: impl IntoIterator<Item = &'a Topic>,
+) -> AddedReplicas {
+    AddedReplicas::from(&client.reassignments_of(topics).await.under_way)
+}
+
+/// Returns true if all partitions have a leader and all replicas are in sync.
+fn isr(topics: &[Topic], added: &AddedReplicas) -> (bool, String) {
+    let behind: usize = topics.iter().map(|topic| under_replicated(topic, added)).sum();
+    let all: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
+    (behind == 0, format!("{behind} of {all} partitions are under-replicated"))
+}
+
+/// Counts partitions without a leader or with replicas that are missing from the ISR.
+fn under_replicated(topic: &Topic, added: &AddedReplicas) -> usize {
+    let is_behind = |partition: &&Partition| {
+        let replication = Replication::of(partition, added.of(&topic.name, partition.id));
+        partition.leader.is_none() || replication.is_under_replicated()
+    };
+    topic.partitions.iter().filter(is_behind).count()
+}
+
+/// Returns a reason to doubt that all replicas are in sync. The broker that reported it may have lost the controller,
+/// or may not know yet that another node has stopped.
+async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedReplicas) -> Option<String> {
+    let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+    let names = topic.map(|name| [name]);
+    let mut known = Vec::new();
+    for id in brokers {
+        let wanted = names.as_ref().map_or(Topics::All, |names| Topics::Named(names));
+        let Ok(Ok(answer)) = timeout(NODE_WAIT, client.metadata_bytes(Route::Broker(id), wanted)).await
+        else {
+            return Some(format!("broker {id} does not answer"));
+        };
+        let Ok(answer) = answer.decode() else {
+            return Some(format!("broker {id} sent an invalid response"));
+        };
+        let topics: Vec<Topic> = answer.topics.iter().filter_map(Topic::of).collect();
+        match topics.iter().map(|topic| under_replicated(topic, added)).sum::<usize>() {
+            0 => known.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
+            behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),
+        }
+    }
+    behind_on_metadata(&known)
+}
+
+/// Returns a description of the broker that knows the fewest partitions, unless all know the same number. A broker that
+/// has just started knows none, and then finds nothing wrong.
+fn behind_on_metadata(known: &[(NodeId, usize)]) -> Option<String> {
+    let Some(most) = known.iter().map(|(_, partitions)| *partitions).max() else {
+        return Some("no broker is active yet".to_owned());
+    };
+    let (id, partitions) = known.iter().min_by_key(|(_, partitions)| *partitions)?;
+    (*partitions < most).then(|| format!("broker {id} knows only {partitions} of {most} partitions"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn broker_that_does_not_know_all_partitions_yet_cannot_confirm_the_isr() {
+        let reason = |known: &[(i32, usize)]| {
+            let known: Vec<_> = known.iter().map(|(id, partitions)| (NodeId(*id), *partitions)).collect();
+            behind_on_metadata(&known)
+        };
+        assert_eq!(reason(&[(1, 6), (2, 0)]).as_deref(), Some("broker 2 knows only 0 of 6 partitions"));
+        assert_eq!(reason(&[]).as_deref(), Some("no broker is active yet"));
+        assert_eq!(reason(&[(1, 6), (2, 6)]), None);
+        assert_eq!(reason(&[(1, 0), (2, 0)]), None);
+    }
+}

@@ -1,0 +1,224 @@
+//! Watches groups for a command that runs once. Each group is observed only as long as its verdict needs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kr_client::admin::OffsetSpec;
+use kr_client::{Client, Error, ErrorCode};
+use kr_collections::CollectMap as _;
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::NodeId;
+use tokio::time::{Instant, sleep};
+
+use super::groups::{RecordLookup, add_group_facts, group_positions, offsets, read_next_records};
+use crate::group::{
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupSummary, is_rebalancing,
+    needs_third_observation, rarely_committed_within_ms,
+};
+
+/// Limits for reading the first unread record of partitions with lag.
+const RECORDS: RecordLookup = RecordLookup { rounds: 64, bytes: 64 * 1024 * 1024 };
+/// Time between two observations of a group whose members may change.
+const MEMBERS_POLL: Duration = Duration::from_secs(1);
+/// Maximum number of groups that are all observed that often. Beyond it, only those that have rebalanced are.
+const POLLED_MAX: usize = 50;
+/// Maximum number of intervals for which a group is watched while its members change.
+const INTERVALS_MAX: usize = 5;
+/// Number of groups in one round of requests.
+const BATCH: usize = 1_000;
+/// Period in which a write makes the lag of a group without members count as growing.
+const WRITTEN_WITHIN_MS: i64 = 60_000;
+
+/// Observations of groups by one command.
+pub struct GroupSurvey<'a> {
+    client: &'a Client,
+    silent: &'a BTreeSet<NodeId>,
+    /// Start by the system clock and by the monotonic one.
+    began: (i64, Instant),
+    /// Groups that could not be observed, with the errors.
+    pub unread: Vec<(String, Error)>,
+}
+
+impl<'a> GroupSurvey<'a> {
+    /// Prepares observations. Leaders that are `silent` are not asked.
+    pub fn new(client: &'a Client, silent: &'a BTreeSet<NodeId>) -> Self {
+        Self {
+            client,
+            silent,
+            began: (Timestamp::now().as_millisecond(), Instant::now()),
+            unread: Vec::new(),
+        }
+    }
+
+    /// Observes each group that can change at least twice, with this time in between.
+    pub async fn examine(
+        &mut self,
+        names: &[String],
+        between: Duration,
+    ) -> Result<Vec<GroupEvidence>, Error> {
+        let first = self.observe(names, &BTreeMap::new()).await?;
+        self.watch(first, between).await
+    }
+
+    /// Judges listed groups. Returns at once unless one is rebalancing, or is more than a commit behind.
+    pub async fn summarize(&mut self, names: &[String]) -> Result<Vec<GroupSummary>, Error> {
+        let (mut summaries, mut suspects) = (Vec::new(), Vec::new());
+        for names in names.chunks(BATCH) {
+            let mut seen = self.observe(names, &BTreeMap::new()).await?;
+            suspects.extend(self.take_suspects(&mut seen).await);
+            let mut stopped: Vec<_> = seen.iter_mut().filter(|seen| seen.group.members.is_empty()).collect();
+            read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS }).await;
+            let mut cases: Vec<_> = seen
+                .into_iter()
+                .map(|seen| GroupEvidence {
+                    is_provisional: !seen.group.members.is_empty(),
+                    ..GroupEvidence::of(seen.clone(), seen)
+                })
+                .collect();
+            add_group_facts(self.client, &mut cases).await;
+            summaries.extend(cases.iter().map(GroupEvidence::summary));
+        }
+        let between = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_abs());
+        summaries.extend(self.watch(suspects, between).await?.iter().map(GroupEvidence::summary));
+        // These were deleted since they were listed.
+        self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
+        Ok(summaries)
+    }
+
+    /// Removes the groups that one observation cannot clear. The offsets of a moment ago show whether members have committed
+    /// what was due, and whether records still arrive for a group without members.
+    async fn take_suspects(&self, all: &mut Vec<GroupObservation>) -> Vec<GroupObservation> {
+        let moment_ms = |seen: &GroupObservation| match seen.group.members.is_empty() {
+            true => seen.at_ms - WRITTEN_WITHIN_MS,
+            false => seen.at_ms - rarely_committed_within_ms(&seen.group).unwrap_or(COMMITTED_WITHIN_MS),
+        };
+        let mut suspects: Vec<_> = all
+            .extract_if(.., |seen| is_rebalancing(&seen.group.state) || seen.group.state == "NotReady")
+            .collect();
+        for at_ms in all.iter().map(moment_ms).collect::<BTreeSet<i64>>() {
+            let positions =
+                all.iter().filter(|seen| moment_ms(seen) == at_ms).flat_map(|seen| &seen.positions);
+            let lagging =
+                positions.filter(|(_, at)| at.lag() > Some(0)).map(|(partition, _)| partition).collect();
+            let first_since =
+                offsets(self.client, lagging, OffsetSpec::Timestamp(at_ms), IsolationLevel::ReadUncommitted)
+                    .await;
+            suspects.extend(all.extract_if(.., |seen| {
+                if moment_ms(seen) != at_ms {
+                    return false;
+                }
+                let mut lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
+                let first = |partition| first_since.get(partition).copied().flatten();
+                if seen.group.members.is_empty() {
+                    seen.times.written_ms =
+                        lagging.any(|(partition, _)| first(partition).is_some()).then_some(at_ms);
+                    return seen.times.written_ms.is_some();
+                }
+                lagging.any(|(partition, at)| first(partition).is_none_or(|first| at.offset() < Some(first)))
+            }));
+        }
+        suspects
+    }
+
+    async fn watch(
+        &mut self,
+        first: Vec<GroupObservation>,
+        between: Duration,
+    ) -> Result<Vec<GroupEvidence>, Error> {
+        let mut cases: BTreeMap<String, GroupEvidence> = first
+            .into_iter()
+            .map(|seen| (seen.group.id.clone(), GroupEvidence::of(seen.clone(), seen)))
+            .collect_map();
+        let mut done = Vec::new();
+        for interval in 0..=INTERVALS_MAX {
+            let (open, closed): (Vec<_>, Vec<_>) =
+                cases.into_iter().partition(|(_, case)| needs_more(case, interval));
+            done.extend(closed.into_iter().map(|(_, case)| case));
+            cases = open.into_iter().collect_map();
+            if cases.is_empty() {
+                break;
+            }
+            for case in cases.values_mut() {
+                case.earlier =
+                    Some(std::mem::replace(&mut case.first, case.second.clone())).filter(|_| interval > 0);
+            }
+            self.watch_for(between, &mut cases).await?;
+        }
+        let mut newest: Vec<&mut GroupObservation> = done.iter_mut().map(|case| &mut case.second).collect();
+        read_next_records(self.client, &mut newest, RECORDS).await;
+        add_group_facts(self.client, &mut done).await;
+        Ok(done)
+    }
+
+    /// Replaces the newest observation of each case by one after this time. A whole rebalance can happen within it, so
+    /// groups are also observed in between.
+    async fn watch_for(
+        &mut self,
+        span: Duration,
+        cases: &mut BTreeMap<String, GroupEvidence>,
+    ) -> Result<(), Error> {
+        self.client.options().deadline.extend(span);
+        let (end, mut is_last) = (Instant::now() + span, false);
+        while !is_last {
+            sleep(MEMBERS_POLL.min(end - Instant::now())).await;
+            is_last = Instant::now() >= end;
+            let is_polled =
+                |seen: &GroupObservation| is_last || cases.len() <= POLLED_MAX || is_unsettled(seen);
+            let names: Vec<String> = cases
+                .iter()
+                .filter(|(_, case)| is_polled(&case.second))
+                .map(|(name, _)| name.clone())
+                .collect();
+            for seen in self.observe(&names, cases).await? {
+                cases.entry(seen.group.id.clone()).and_modify(|case| case.second = seen);
+            }
+            for (name, _) in &self.unread {
+                cases.remove(name);
+            }
+        }
+        Ok(())
+    }
+
+    /// Observes groups once, after the observations in `cases`.
+    async fn observe(
+        &mut self,
+        names: &[String],
+        cases: &BTreeMap<String, GroupEvidence>,
+    ) -> Result<Vec<GroupObservation>, Error> {
+        let groups = group_positions(self.client, names, self.silent).await?;
+        let at_ms = self.began.0 + i64::try_from(self.began.1.elapsed().as_millis()).unwrap_or(0);
+        let mut observed = Vec::new();
+        for (name, found) in groups {
+            match found {
+                Ok((group, Ok(positions))) => {
+                    observed.push(GroupObservation::new(
+                        at_ms,
+                        group,
+                        positions,
+                        cases.get(&name).map(|case| &case.second),
+                    ));
+                }
+                Ok((_, Err(error))) | Err(error) => self.unread.push((name, error)),
+            }
+        }
+        Ok(observed)
+    }
+}
+
+fn is_unsettled(seen: &GroupObservation) -> bool {
+    is_rebalancing(&seen.group.state) || seen.times.churn.has_changed(2 * COMMITTED_WITHIN_MS, seen.at_ms)
+}
+
+/// Returns true if a group has no verdict after this number of intervals.
+fn needs_more(case: &GroupEvidence, intervals: usize) -> bool {
+    let seen = &case.second;
+    match intervals {
+        0 => seen.may_change() || is_unsettled(seen),
+        INTERVALS_MAX => false,
+        _ if case.stuck_rebalance().is_some() || seen.times.churn.describe_loop(seen.at_ms).is_some() => {
+            false
+        }
+        _ => is_unsettled(seen) || intervals == 1 && needs_third_observation(&case.first, seen),
+    }
+}

@@ -1,0 +1,190 @@
+//! Everything that is known about a cluster. Commands read it once, and the screen derives it from its polls.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, TopicPartition};
+use kr_client::cluster_view::{Partition, Topic};
+use kr_client::versions::Feature;
+use kr_kafka::throttle_keys::RATES;
+use kr_wire::ids::{NodeId, PartitionId};
+
+use crate::group::GroupSummary;
+use crate::nodes::{NodeFacts, Settings};
+use crate::partition::{self, BrokerState, MinIsr, PartitionFinding, ReplicaFacts, Replication};
+use crate::quorum::FaultTolerance;
+use crate::transaction::BlockingTransaction;
+
+/// Kind of data that checks need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Data {
+    /// List of all topics.
+    Topics,
+    /// Configs of topics.
+    TopicConfigs,
+    /// Configs of brokers.
+    BrokerConfigs,
+    /// Log directories.
+    LogDirs,
+    /// Features that each broker supports.
+    Versions,
+    /// State of the metadata quorum.
+    Quorum,
+    /// Reassignments in progress.
+    Reassignments,
+    /// List of all groups.
+    Groups,
+    /// Lag and progress of groups.
+    GroupProgress,
+    /// Open transactions.
+    Transactions,
+}
+
+/// Facts about a cluster. Collectors leave out what is too old to rely on.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// Data that is incomplete, so that the absence of an object means nothing.
+    pub unknown: BTreeSet<Data>,
+    /// Reason why no broker answers. All other facts are then old.
+    pub no_answer: Option<String>,
+    /// True if that reason is a failed login.
+    pub is_login_failed: bool,
+    /// Brokers, including fenced ones if the cluster reports them; empty if unknown.
+    pub brokers: Vec<ClusterNode>,
+    /// Brokers in service that do not answer, with the reason.
+    pub unreachable: BTreeMap<NodeId, String>,
+    /// Features that each broker supports.
+    pub features: BTreeMap<NodeId, Vec<Feature>>,
+    /// Answers of single nodes.
+    pub nodes: NodeFacts,
+    /// Topics with their partitions.
+    pub topics: Vec<Topic>,
+    /// Configs of topics.
+    pub topic_configs: BTreeMap<String, Settings>,
+    /// True if the minimum ISR is limited to the number of replicas.
+    pub caps_min_isr: bool,
+    /// Last known state of the quorum; absent in ZooKeeper mode.
+    pub quorum: Option<QuorumStatus>,
+    /// Reason why no controller answers. The quorum, the leaders and the ISRs are then old.
+    pub silent_quorum: Option<String>,
+    /// True in ZooKeeper mode.
+    pub is_zookeeper: bool,
+    /// Reassignments in progress; absent if unknown.
+    pub under_way: Option<BTreeMap<TopicPartition, Reassignment>>,
+    /// Eligible leader replicas of partitions without a leader.
+    pub eligible: BTreeMap<TopicPartition, Vec<NodeId>>,
+    /// Groups that were measured.
+    pub groups: Vec<Arc<GroupSummary>>,
+    /// Groups that could not be measured.
+    pub unread_groups: Vec<Arc<str>>,
+    /// Transactions that hang or may hang.
+    pub transactions: Vec<BlockingTransaction>,
+    /// Recent events, which only a collector that follows the cluster knows.
+    pub history: History,
+    /// Local time of the quorum's response, in milliseconds since 1970.
+    pub now_ms: i64,
+}
+
+/// Recent events in a cluster.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// Partitions of the unclean elections of the last hour, newest first.
+    pub unclean_elections: Vec<TopicPartition>,
+    /// Number of controller changes in the last ten minutes.
+    pub controller_changes: usize,
+    /// True if the controller was elected so recently that not every voter can have fetched from it.
+    pub is_controller_new: bool,
+    /// Brokers that are fenced after a controlled shutdown.
+    pub shut_down: BTreeSet<NodeId>,
+}
+
+impl Facts {
+    /// Returns the fault tolerance of a quorum that has a leader and knows its voters.
+    pub fn margin(&self) -> Option<FaultTolerance> {
+        let quorum =
+            self.quorum.as_ref().filter(|_| !self.is_quorum_lost() && !self.history.is_controller_new)?;
+        Some(FaultTolerance::of(quorum, None))
+    }
+
+    /// Returns true if the quorum has no leader, or does not answer.
+    pub fn is_quorum_lost(&self) -> bool {
+        self.silent_quorum.is_some() || self.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none())
+    }
+
+    /// Returns the throttle of a follower in bytes per second, if it is known to have one.
+    pub fn throttle(&self, topic: &str, partition: PartitionId, broker: NodeId) -> Option<u64> {
+        let mut entries = self.nodes.throttled.get(topic)?.split(',').map(str::trim);
+        let own = format!("{partition}:{broker}");
+        entries.find(|entry| *entry == "*" || *entry == own)?;
+        // Without a throttle, Kafka returns the maximum value.
+        self.nodes
+            .configs
+            .get(&broker)?
+            .get(RATES[1])?
+            .value
+            .parse()
+            .ok()
+            .filter(|rate| *rate < i64::MAX.unsigned_abs())
+    }
+
+    /// Returns a topic config as a number.
+    pub fn topic_number(&self, topic: &str, key: &str) -> Option<i64> {
+        self.topic_configs.get(topic)?.get(key)?.value.parse().ok()
+    }
+
+    /// Returns `min.insync.replicas` of a topic.
+    pub fn min_isr(&self, topic: &Topic) -> Option<MinIsr> {
+        let configured = i32::try_from(self.topic_number(&topic.name, "min.insync.replicas")?).ok()?;
+        Some(MinIsr { configured, is_capped: self.caps_min_isr })
+    }
+
+    /// Returns the replicas that a partition has after a reassignment in progress.
+    pub fn target_replicas(&self, topic: &Topic, partition: &Partition) -> Vec<NodeId> {
+        self.reassignment(topic, partition).map_or_else(|| partition.replicas.clone(), Reassignment::target)
+    }
+
+    /// Returns the reassignment of a partition.
+    pub fn reassignment(&self, topic: &Topic, partition: &Partition) -> Option<&Reassignment> {
+        self.under_way
+            .as_ref()
+            .filter(|all| !all.is_empty())?
+            .get(&TopicPartition::new(topic.name.as_str(), partition.id))
+    }
+
+    /// Returns the leader and the replicas of a partition, including those that a reassignment adds.
+    pub fn replication<'a>(&'a self, topic: &Topic, partition: &'a Partition) -> Replication<'a> {
+        Replication::of(partition, self.reassignment(topic, partition).map_or(&[], |moving| &moving.adding))
+    }
+
+    /// Returns why a partition has no leader, and why replicas are not in sync.
+    pub fn findings(&self, topic: &Topic, partition: &Partition) -> Vec<PartitionFinding> {
+        let topic_partition = TopicPartition::new(topic.name.as_str(), partition.id);
+        let eligible = self.eligible.get(&topic_partition).map(Vec::as_slice);
+        partition::findings(self.replication(topic, partition), eligible, |id| ReplicaFacts {
+            broker: self.broker_state(id),
+            is_offline: partition.offline.contains(&id),
+            ..ReplicaFacts::default()
+        })
+    }
+
+    /// Returns the state of a broker.
+    pub fn broker_state(&self, id: NodeId) -> BrokerState {
+        match self.brokers.iter().find(|broker| broker.id == id) {
+            _ if self.history.shut_down.contains(&id) => BrokerState::ShutDown,
+            None if self.brokers.is_empty() => BrokerState::Unknown,
+            None => BrokerState::Missing,
+            Some(broker) if broker.is_fenced == Some(true) => BrokerState::Fenced,
+            Some(_) => self.unreachable.get(&id).cloned().map_or(BrokerState::Up, BrokerState::Silent),
+        }
+    }
+
+    /// Returns the brokers that are not fenced.
+    pub fn in_service(&self) -> impl Iterator<Item = &ClusterNode> {
+        self.brokers.iter().filter(|broker| broker.is_fenced != Some(true))
+    }
+
+    /// Returns all partitions with their topics.
+    pub fn partitions(&self) -> impl Iterator<Item = (&Topic, &Partition)> {
+        self.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)))
+    }
+}

@@ -1,0 +1,89 @@
+//! Recognizes a group that rebalances again and again. Classic groups report no generation, so this follows member ids.
+//!
+//! A deployment replaces each member once. In a loop, the replacements leave as well: each such step is a *round*. A batch
+//! job also comes and goes, but all its members leave, and they have committed.
+
+use std::collections::BTreeMap;
+
+use super::{GroupObservation, is_rebalancing};
+
+/// Time without changes after which earlier ones are forgotten. It exceeds the default of `max.poll.interval.ms`.
+const FORGOTTEN_AFTER_MS: i64 = 360_000;
+/// Time within which two rounds are too fast for a deployment and its rollback. Also the time for which a change is recent.
+const FAST_MS: i64 = 30_000;
+/// Number of slower rounds, or of rebalances without a change of members, that make a loop.
+const REPEATS: u32 = 3;
+
+/// Recent rebalances of a group.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Churn {
+    /// Members that were seen to join, with the number of rounds before that.
+    joined: BTreeMap<String, u32>,
+    rounds: u32,
+    /// Time of the last round, and its distance from the one before.
+    round_ms: i64,
+    period_ms: i64,
+    /// Member whose departure ended the last round.
+    left: Option<String>,
+    /// True if the group has committed since then.
+    has_committed: bool,
+    /// Rebalances since the members last changed.
+    repeats: u32,
+    changed_ms: Option<i64>,
+}
+
+impl Churn {
+    /// Adds the changes between two observations to those of the earlier one.
+    pub(super) fn of(previous: &GroupObservation, now: &GroupObservation) -> Self {
+        let known =
+            Some(&previous.times.churn).filter(|churn| churn.has_changed(FORGOTTEN_AFTER_MS, now.at_ms));
+        let mut churn = known.cloned().unwrap_or_default();
+        churn.has_committed |=
+            now.positions.iter().any(|(partition, at)| previous.committed(partition) != at.offset());
+        let (before, after) = (previous.member_ids(), now.member_ids());
+        if before == after {
+            if previous.is_settled()
+                && (is_rebalancing(&now.group.state) || previous.group.epoch != now.group.epoch)
+            {
+                churn.repeats = if churn.has_changed(FAST_MS, now.at_ms) { churn.repeats + 1 } else { 1 };
+                churn.changed_ms = Some(now.at_ms);
+            }
+            return churn;
+        }
+        let has_worked = churn.has_committed || now.total().exact() == Some(0);
+        if !before.is_empty() && before.is_disjoint(&after) && has_worked {
+            return Self::default();
+        }
+        for member in previous.group.members.iter().filter(|member| !after.contains(member.id.as_str())) {
+            if churn.joined.remove(&member.id).unwrap_or(0) == churn.rounds {
+                churn.rounds += 1;
+                (churn.period_ms, churn.round_ms) = (now.at_ms - churn.round_ms, now.at_ms);
+                (churn.left, churn.has_committed) = (Some(member.describe()), false);
+            }
+        }
+        churn.joined.extend(after.difference(&before).map(|id| ((*id).to_owned(), churn.rounds)));
+        Self { repeats: 0, changed_ms: Some(now.at_ms), ..churn }
+    }
+
+    /// Returns true if the group has rebalanced within this time.
+    pub(crate) fn has_changed(&self, within_ms: i64, now_ms: i64) -> bool {
+        self.changed_ms.is_some_and(|changed_ms| now_ms - changed_ms < within_ms)
+    }
+
+    /// Returns true if a loop may have begun, so that the group should be observed often.
+    pub(crate) fn is_recent(&self, now_ms: i64) -> bool {
+        self.has_changed(FAST_MS, now_ms)
+    }
+
+    /// Describes the loop, if the group is in one.
+    pub(crate) fn describe_loop(&self, now_ms: i64) -> Option<String> {
+        if self.repeats >= REPEATS && self.is_recent(now_ms) {
+            return Some(format!("at least {} rebalances in a row with the same members", self.repeats));
+        }
+        let needed = if self.period_ms < FAST_MS { 2 } else { REPEATS };
+        let goes_on =
+            self.period_ms < FORGOTTEN_AFTER_MS && now_ms - self.round_ms < FAST_MS.max(2 * self.period_ms);
+        let member = self.left.as_ref().filter(|_| self.rounds >= needed && goes_on)?;
+        Some(format!("{member} keeps leaving and joining: at least {} times", self.rounds))
+    }
+}

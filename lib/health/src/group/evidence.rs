@@ -1,0 +1,202 @@
+//! Observations of a group, and the data that is requested in addition to them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_wire::ids::Offset;
+
+use super::{GroupTimes, LagSample, NextRecord, Since, is_rebalancing};
+use kr_client::admin::{
+    ActiveProducer, GroupDescription, GroupMember, LogRange, Position, Positions, TopicPartition, TotalLag,
+};
+
+/// Highest lag that is checked for consisting only of transaction markers.
+pub(crate) const MARKERS_MAX: i64 = 100;
+
+/// Observation of a group.
+#[derive(Clone, Debug)]
+pub struct GroupObservation {
+    /// Time in milliseconds since 1970.
+    pub at_ms: i64,
+    /// State and members.
+    pub group: GroupDescription,
+    /// Committed offsets and log bounds of all consumed partitions.
+    pub positions: Positions,
+    /// Start times of the state, the assignments and the lag.
+    pub times: GroupTimes,
+}
+
+impl GroupObservation {
+    /// Creates an observation that continues the times of the previous one.
+    pub fn new(at_ms: i64, group: GroupDescription, positions: Positions, previous: Option<&Self>) -> Self {
+        let seen = Self { at_ms, group, positions, times: GroupTimes::default() };
+        Self { times: GroupTimes::of(&seen, previous), ..seen }
+    }
+
+    /// Returns the lag in a partition.
+    pub fn lag(&self, partition: &TopicPartition) -> Option<i64> {
+        self.positions.get(partition).and_then(Position::lag)
+    }
+
+    /// Returns the total lag of the group.
+    pub fn total(&self) -> TotalLag {
+        self.positions.values().collect()
+    }
+
+    /// Returns the committed offset of a partition.
+    pub fn committed(&self, partition: &TopicPartition) -> Option<Offset> {
+        self.positions.get(partition).and_then(Position::offset)
+    }
+
+    /// Returns the bounds of a partition's log.
+    pub fn log(&self, partition: &TopicPartition) -> LogRange {
+        self.positions.get(partition).map(|position| position.log).unwrap_or_default()
+    }
+
+    /// Returns the time at which the oldest unread record of a partition was written.
+    pub fn unread_since(&self, partition: &TopicPartition) -> Option<Since> {
+        self.times.partitions.get(partition)?.unread
+    }
+
+    /// Returns the lag and the end of a partition, if both are known.
+    pub fn sample(&self, partition: &TopicPartition) -> Option<LagSample> {
+        Some(LagSample { at_ms: self.at_ms, lag: self.lag(partition)?, end: self.log(partition).end?.0 })
+    }
+
+    /// Returns the members that read each assigned partition. Only a share group has more than one.
+    pub fn assigned(&self) -> BTreeMap<&TopicPartition, Vec<&GroupMember>> {
+        let mut assigned: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for member in &self.group.members {
+            for partition in member.assignment.iter().flatten() {
+                assigned.entry(partition).or_default().push(member);
+            }
+        }
+        assigned
+    }
+
+    /// Returns the ids of the members.
+    pub fn member_ids(&self) -> BTreeSet<&str> {
+        self.group.members.iter().map(|member| member.id.as_str()).collect()
+    }
+
+    /// Returns true if the group is stable.
+    pub fn is_settled(&self) -> bool {
+        self.group.state == "Stable"
+    }
+
+    /// Returns true if a second observation can show more. Consumers that assign partitions themselves commit without
+    /// being members.
+    pub fn may_change(&self) -> bool {
+        !self.group.members.is_empty() || self.total().at_least() > Some(0)
+    }
+}
+
+/// Data about a group from which the findings are derived.
+#[derive(Clone, Debug)]
+pub struct GroupEvidence {
+    /// Observation before the first one, if two were not enough ([`needs_third_observation`]).
+    pub earlier: Option<GroupObservation>,
+    /// First observation.
+    pub first: GroupObservation,
+    /// Second observation; equal to the first one if waiting was unnecessary.
+    pub second: GroupObservation,
+    /// All partitions of the subscribed topics.
+    pub subscribed: BTreeMap<String, Vec<TopicPartition>>,
+    /// Producers with open transactions, by partition.
+    pub open: BTreeMap<TopicPartition, Vec<ActiveProducer>>,
+    /// Partitions whose end is unknown although they may be healthy, with the reason.
+    pub unreadable: BTreeMap<TopicPartition, String>,
+    /// Reason why topics of the group may be hidden from this user.
+    pub hidden: Option<String>,
+    /// `retention.ms` of the topics with old unread records, if they delete by age.
+    pub retention_ms: BTreeMap<String, i64>,
+    /// Time for which records waited before the group last committed or started by itself; 0 if unknown.
+    pub usual_wait_ms: i64,
+    /// True if the group has not been observed long enough for the findings that need a comparison.
+    pub is_provisional: bool,
+}
+
+impl GroupEvidence {
+    /// Creates the evidence from two observations alone.
+    pub fn of(first: GroupObservation, second: GroupObservation) -> Self {
+        Self {
+            earlier: None,
+            first,
+            second,
+            subscribed: BTreeMap::new(),
+            open: BTreeMap::new(),
+            unreadable: BTreeMap::new(),
+            hidden: None,
+            retention_ms: BTreeMap::new(),
+            usual_wait_ms: 0,
+            is_provisional: false,
+        }
+    }
+
+    /// Returns all observations in chronological order.
+    pub fn observations(&self) -> impl Iterator<Item = &GroupObservation> {
+        self.earlier.iter().chain([&self.first, &self.second])
+    }
+
+    /// Returns the oldest observation.
+    pub fn oldest(&self) -> &GroupObservation {
+        self.earlier.as_ref().unwrap_or(&self.first)
+    }
+
+    /// Returns the whole seconds from the oldest observation to the newest.
+    pub fn seconds(&self) -> i64 {
+        ((self.second.at_ms - self.oldest().at_ms) / 1000).max(0)
+    }
+
+    /// Returns true if the lag of a partition consisted only of transaction markers in the first observation.
+    pub(crate) fn has_only_markers(&self, partition: &TopicPartition) -> bool {
+        match self.second.times.partitions.get(partition).and_then(|times| times.next.as_ref()) {
+            Some(NextRecord::Missing) => true,
+            Some(NextRecord::Found(record)) => Some(record.offset) >= self.first.log(partition).end,
+            Some(NextRecord::Denied { .. }) | None => false,
+        }
+    }
+
+    /// Returns the topics in which a running group has committed offsets, but that no member reads.
+    pub(super) fn abandoned_topics(&self) -> BTreeSet<&str> {
+        let (seen, members) = (&self.second, &self.second.group.members);
+        if !seen.is_settled()
+            || members.is_empty()
+            || members.iter().any(|member| member.assignment.is_none())
+        {
+            return BTreeSet::new();
+        }
+        let mut topics: BTreeSet<&str> = seen.positions.keys().map(|partition| &*partition.topic).collect();
+        let assigned = members.iter().flat_map(|member| member.assignment.iter().flatten());
+        let subscribed = members.iter().flat_map(|member| member.topics.iter().flatten());
+        for read in assigned.map(|partition| &*partition.topic).chain(subscribed.map(String::as_str)) {
+            topics.remove(read);
+        }
+        topics
+    }
+
+    /// Returns true if the committed offset of a partition changed.
+    pub fn has_moved(&self, partition: &TopicPartition) -> bool {
+        self.observations()
+            .any(|observation| observation.committed(partition) != self.second.committed(partition))
+    }
+}
+
+/// Returns true if the lag of a partition grew, or if a member received its first records but committed nothing. The
+/// next commit may be due in a moment: only a third observation shows whether the group is slow or stuck. The same holds
+/// for the next step of a rebalance.
+pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
+    let owners = second.assigned();
+    is_rebalancing(&second.group.state)
+        || second.positions.keys().any(|partition| {
+            let is_read =
+                owners.contains_key(partition) || first.committed(partition) != second.committed(partition);
+            let has_grown = match (first.lag(partition), second.lag(partition)) {
+                (Some(before), Some(after)) => after > before,
+                _ => {
+                    second.committed(partition).is_none()
+                        && first.log(partition).end < second.log(partition).end
+                }
+            };
+            is_read && has_grown
+        })
+}

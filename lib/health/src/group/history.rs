@@ -1,0 +1,184 @@
+//! Observations of a group that is watched continuously. Keeps the few that the rules compare. Pure.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use kr_client::admin::{CommittedOffset, GroupDescription, LogRange, Position, TopicPartition};
+use kr_collections::CollectMap as _;
+use kr_wire::ids::{NodeId, Offset};
+
+use super::{
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupTimes, PartitionTimes, is_rebalancing,
+    needs_third_observation, rarely_committed_within_ms,
+};
+
+/// Time without observations after which earlier ones say nothing about the present. In a large cluster, the turns of a
+/// group can be minutes apart.
+const GAP_MS: i64 = 600_000;
+
+/// Longest time between two commits that counts as a setting of the members, and not as a stall. Kafka
+/// Connect commits once a minute.
+const COMMIT_WAIT_MAX_MS: i64 = 75_000;
+
+/// Number of earlier observations to keep. The newest may be too recent for a comparison, which needs two.
+const CHECKPOINTS: usize = 3;
+
+/// Observation without its times, in a tenth of the memory. A screen keeps several for each of thousands of groups.
+#[derive(Debug)]
+struct PackedObservation {
+    at_ms: i64,
+    /// Description without assignments, which only the newest observation needs.
+    group: GroupDescription,
+    /// Committed offset, start, stable end, end, and the lag that the broker counts; -1 if absent.
+    positions: Box<[(TopicPartition, [i64; 5])]>,
+}
+
+impl PackedObservation {
+    fn of(seen: &GroupObservation) -> Self {
+        let mut group = GroupDescription { topology: None, ..seen.group.clone() };
+        for member in &mut group.members {
+            (member.topics, member.assignment, member.target, member.tasks) = Default::default();
+        }
+        let pack = |(partition, at): (&TopicPartition, &Position)| {
+            let counted = at.committed.as_ref().and_then(|committed| committed.lag).map(Offset);
+            (
+                partition.clone(),
+                [at.offset(), at.log.start, at.log.stable_end, at.log.end, counted].map(Offset::to_wire),
+            )
+        };
+        Self { at_ms: seen.at_ms, group, positions: seen.positions.iter().map(pack).collect() }
+    }
+
+    fn unpack(&self) -> GroupObservation {
+        let unpack = |(partition, offsets): &(TopicPartition, [i64; 5])| {
+            let [committed, start, stable_end, end, counted] = offsets.map(Offset::from_wire);
+            let committed = committed.map(|offset| CommittedOffset {
+                lag: counted.map(|lag| lag.0),
+                offset,
+                leader_epoch: None,
+                metadata: Default::default(),
+            });
+            (partition.clone(), Position { committed, log: LogRange { start, end, stable_end } })
+        };
+        let positions = self.positions.iter().map(unpack).collect_map();
+        GroupObservation {
+            at_ms: self.at_ms,
+            group: self.group.clone(),
+            positions,
+            times: GroupTimes::default(),
+        }
+    }
+}
+
+/// Recent observations of a group; cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct GroupHistory {
+    latest: Option<Arc<PackedObservation>>,
+    /// Times of the latest observation. Those of its partitions are separate, in the order of the positions.
+    times: GroupTimes,
+    partition_times: Arc<[PartitionTimes]>,
+    /// Observations that are at least one commit apart, oldest first.
+    checkpoints: VecDeque<Arc<PackedObservation>>,
+    /// Time for which records waited for the last commit.
+    commit_wait_ms: i64,
+    /// Length of the last period without members, until the group has run for as long again.
+    pause_ms: i64,
+}
+
+impl GroupHistory {
+    /// Returns the coordinator in the newest observation.
+    pub fn coordinator(&self) -> Option<NodeId> {
+        self.latest.as_ref()?.group.coordinator
+    }
+
+    /// Returns the number of consumed partitions.
+    pub fn partitions(&self) -> Option<usize> {
+        self.latest.as_ref().map(|latest| latest.positions.len())
+    }
+
+    /// Returns true if the group is rebalancing or has just done so.
+    pub fn is_unsettled(&self) -> bool {
+        self.latest.as_ref().is_some_and(|latest| {
+            is_rebalancing(&latest.group.state) || self.times.churn.is_recent(latest.at_ms)
+        })
+    }
+
+    /// Returns the observation that precedes one at this time, unless it is too old to continue from.
+    pub fn before(&self, at_ms: i64) -> Option<GroupObservation> {
+        let latest =
+            self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
+        let partitions =
+            latest.positions.keys().cloned().zip(self.partition_times.iter().cloned()).collect_map();
+        Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
+    }
+
+    /// Adds an observation, and returns the evidence that ends with it.
+    pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
+        match self.before(seen.at_ms) {
+            Some(previous) => self.learn_waits(&previous, &seen),
+            None => *self = Self::default(),
+        }
+        let (packed, step_ms) = (Arc::new(PackedObservation::of(&seen)), self.step_ms(&seen.group));
+        let partitions = std::mem::take(&mut seen.times.partitions);
+        (self.times, self.partition_times) = (seen.times.clone(), partitions.values().cloned().collect());
+        seen.times.partitions = partitions;
+        let is_due = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
+        let mut due =
+            self.checkpoints.iter().rev().filter(|checkpoint| is_due(checkpoint)).map(|due| due.unpack());
+        let evidence = match (due.next(), due.next()) {
+            (Some(first), earlier) if earlier.is_some() || !needs_third_observation(&first, &seen) => {
+                GroupEvidence { earlier, ..GroupEvidence::of(first, seen) }
+            }
+            _ => GroupEvidence { is_provisional: seen.may_change(), ..GroupEvidence::of(seen.clone(), seen) },
+        };
+        if self.checkpoints.back().is_none_or(is_due) {
+            self.checkpoints.push_back(Arc::clone(&packed));
+        }
+        if self.checkpoints.len() > CHECKPOINTS {
+            self.checkpoints.pop_front();
+        }
+        let pause_ms = if packed.group.members.is_empty() { self.pause_ms } else { 0 };
+        self.latest = Some(packed);
+        GroupEvidence { usual_wait_ms: self.commit_wait_ms.max(pause_ms), ..evidence }
+    }
+
+    fn learn_waits(&mut self, previous: &GroupObservation, now: &GroupObservation) {
+        self.commit_wait_ms = commit_wait_ms(previous, now).unwrap_or(self.commit_wait_ms);
+        let lasted_ms = now.at_ms - previous.times.state.at_ms;
+        match (previous.group.members.is_empty(), now.group.members.is_empty()) {
+            (true, false) => self.pause_ms = lasted_ms,
+            (false, false) if lasted_ms > self.pause_ms => self.pause_ms = 0,
+            _ => {}
+        }
+    }
+
+    /// Returns the time between two compared observations, in which healthy members commit at least once.
+    fn step_ms(&self, group: &GroupDescription) -> i64 {
+        let usual = rarely_committed_within_ms(group).unwrap_or(COMMITTED_WITHIN_MS);
+        // A short wait is the interval of the polls, not that of the commits.
+        let is_rare = (2 * COMMITTED_WITHIN_MS..=COMMIT_WAIT_MAX_MS).contains(&self.commit_wait_ms);
+        if is_rare { usual.max(self.commit_wait_ms + COMMITTED_WITHIN_MS) } else { usual }
+    }
+}
+
+/// Returns the longest time for which records waited for a commit between two observations, or `None` without one.
+fn commit_wait_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64> {
+    // A member that commits in one partition after another does not commit rarely.
+    let mut last_commits: BTreeMap<Option<&str>, i64> = BTreeMap::new();
+    for times in previous.times.partitions.values() {
+        let last_ms = last_commits.entry(owner(times)).or_insert(times.committed.at_ms);
+        *last_ms = times.committed.at_ms.max(*last_ms);
+    }
+    // Between distant observations, the commit may have come right after the first one.
+    let committed_ms = now.at_ms.min(previous.at_ms + COMMITTED_WITHIN_MS);
+    let waits = previous.times.partitions.iter().filter_map(|(partition, times)| {
+        let since =
+            times.unread.map_or(previous.at_ms, |unread| unread.at_ms.max(last_commits[&owner(times)]));
+        (previous.committed(partition) != now.committed(partition)).then_some(committed_ms - since)
+    });
+    waits.max()
+}
+
+fn owner(times: &PartitionTimes) -> Option<&str> {
+    times.owners.first().map(|owner| owner.member.as_str())
+}

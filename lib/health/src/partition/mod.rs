@@ -1,0 +1,9 @@
+//! State of a single partition, and the reasons why it has no leader or lacks replicas.
+
+mod explanation;
+mod finding;
+mod replication;
+
+pub use explanation::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
+pub use finding::{BrokerState, Candidates, Confidence, PartitionFinding, Reason, ReplicaFacts, findings};
+pub use replication::{AddedReplicas, MinIsr, Replication};

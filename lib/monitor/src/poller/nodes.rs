@@ -1,0 +1,84 @@
+//! Decides when single nodes are asked: at once when one fails or returns, and often while one is missing.
+
+use std::time::Duration;
+
+use kr_client::admin::QuorumStatus;
+use kr_collections::CollectMap as _;
+use kr_health::collect::NodeRequest;
+use kr_health::{Facts, ReplicaProgress};
+use kr_wire::ids::NodeId;
+
+use super::Poller;
+use super::schedule::PollTask;
+use crate::snapshot::Broker;
+
+/// Time between two polls while a node is missing.
+const WHILE_MISSING: Duration = Duration::from_secs(5);
+
+/// State that the polls of nodes share.
+#[derive(Debug, Default)]
+pub(super) struct NodeWatch {
+    /// Last response of the quorum.
+    pub(super) quorum: Option<QuorumStatus>,
+    /// True if the last request to the quorum failed.
+    pub(super) is_quorum_silent: bool,
+    asked_for: Trouble,
+}
+
+/// Signs of a failure. Nodes are asked again when they change.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Trouble {
+    missing: Vec<NodeId>,
+    has_quorum: bool,
+    is_quorum_lost: bool,
+    lacks_replicas: bool,
+}
+
+impl Poller {
+    /// Returns the request for the nodes as they are known now.
+    pub(super) fn node_request(&self) -> NodeRequest {
+        let mut request = NodeRequest::of(&Facts {
+            brokers: self.cluster.iter().flat_map(|cluster| &cluster.brokers).map(Broker::node).collect(),
+            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect_map(),
+            quorum: self.nodes.quorum.clone(),
+            silent_quorum: self.nodes.is_quorum_silent.then(String::new),
+            ..Facts::default()
+        });
+        request.lagging_topics =
+            self.configs.unhealthy().take(NodeRequest::TOPICS_MAX).map(str::to_owned).collect();
+        // Only throttles differ between brokers.
+        if request.lagging_topics.is_empty() {
+            request.configs_of.truncate(1);
+        }
+        request
+    }
+
+    /// Brings the next poll of the nodes forward if one has failed or returned.
+    pub(super) fn schedule_nodes(&mut self) {
+        let request = self.node_request();
+        let behind = request.quorum.iter().flat_map(|quorum| {
+            quorum
+                .voters
+                .iter()
+                .chain(&quorum.observers)
+                .filter(|replica| !ReplicaProgress::of(quorum, replica).keeps_up())
+        });
+        let trouble = Trouble {
+            missing: request
+                .absent
+                .iter()
+                .map(|(id, _)| *id)
+                .chain(behind.map(|replica| replica.id))
+                .collect(),
+            has_quorum: request.quorum.is_some(),
+            is_quorum_lost: request.is_quorum_lost,
+            lacks_replicas: !request.lagging_topics.is_empty(),
+        };
+        if trouble != self.nodes.asked_for {
+            self.polls.ask_now(PollTask::Nodes);
+        } else if trouble.is_quorum_lost || !trouble.missing.is_empty() {
+            self.polls.ask_again(PollTask::Nodes, self.now() + WHILE_MISSING);
+        }
+        self.nodes.asked_for = trouble;
+    }
+}

@@ -1,0 +1,203 @@
+//! Converts a snapshot to the [`Facts`] that the diagnosis judges, and keeps its result until the snapshot changes.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kr_client::Address;
+use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment};
+use kr_client::cluster_view::{Partition, Topic};
+use kr_collections::CollectMap as _;
+use kr_health::nodes::{NodeFacts, Setting};
+use kr_health::{Cause, Data, Facts, diagnose};
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
+use kr_wire::ids::{DirectoryId, parse_uuid_text};
+
+use super::diagnosis::CachedCauses;
+use super::{ClusterState, history};
+use crate::requests::Purpose;
+use crate::snapshot::{Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
+
+/// Number of healthy partitions in the facts. They show between which brokers replication works.
+const HEALTHY_MAX: usize = 500;
+/// Number of unhealthy partitions from which the diagnosis is repeated only once a second.
+const LARGE: usize = 2_000;
+/// Time for which the answers of single nodes are current.
+const NODES_CURRENT: Duration = Duration::from_secs(120);
+
+impl ClusterState {
+    /// Returns the causes of all problems, the most urgent first.
+    pub fn causes(&self) -> &[Cause] {
+        self.cached_causes.0.get_or_init(|| diagnose(&self.facts()).into())
+    }
+
+    /// Returns the causes that need attention.
+    pub fn alarms(&self) -> &[Cause] {
+        let causes = self.causes();
+        &causes[..causes.partition_point(Cause::is_alarm)]
+    }
+
+    /// Discards the diagnosis after an update, unless repeating it takes long.
+    pub(super) fn outdate_causes(&mut self) {
+        if self.counts.under_replicated + usize::try_from(self.led_by_silent()).unwrap_or(0) <= LARGE {
+            self.cached_causes = CachedCauses::default();
+        }
+    }
+
+    /// Returns the facts that causes depend on. Most healthy topics and all healthy groups are left out.
+    pub fn facts(&self) -> Facts {
+        let silent = self.brokers().iter().filter(|broker| !broker.is_fenced && self.is_silent(broker.id));
+        let unreachable: BTreeMap<_, _> = silent
+            .filter_map(|broker| {
+                Some((broker.id, self.pulses.get(&broker.id)?.value.round_trip.as_ref().err()?.to_string()))
+            })
+            .collect_map();
+        let topics = self.topic_facts(!unreachable.is_empty());
+        let min_isr = |topic: &Topic| {
+            let value = self.configs.get(topic.name.as_str())?.value.min_isr.as_ref().ok()?.to_string();
+            Some((topic.name.clone(), [(MIN_ISR.to_owned(), Setting { value, is_own: false })].into()))
+        };
+        let moving = self.reassignments().iter().map(|moving| {
+            let replicas =
+                self.partition(&moving.topic_partition).map(|at| at.replicas.to_vec()).unwrap_or_default();
+            (
+                moving.topic_partition.clone(),
+                Reassignment { replicas, adding: moving.adding.clone(), removing: moving.removing.clone() },
+            )
+        });
+        let eligible = self
+            .elr
+            .iter()
+            .filter(|(partition, _)| self.counts.offline > 0 && self.elr_age(partition).is_none());
+        let lacks_topics =
+            self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some();
+        Facts {
+            unknown: lacks_topics.then_some(Data::Topics).into_iter().collect(),
+            no_answer: self
+                .failures
+                .values()
+                .find(|failure| failure.is_total && self.lost_since().is_some())
+                .map(|failure| failure.error.to_string()),
+            is_login_failed: self.unrecorded.advice.is_login,
+            brokers: self.brokers().iter().map(Broker::node).collect(),
+            unreachable,
+            nodes: self.node_facts(),
+            topic_configs: topics.iter().filter_map(min_isr).collect_map(),
+            topics,
+            caps_min_isr: self.caps_min_isr(),
+            quorum: self.known_quorum().map(Quorum::status),
+            silent_quorum: self.silent_quorum(),
+            under_way: self
+                .moving
+                .as_ref()
+                .is_some_and(|seen| seen.value.is_ok())
+                .then(|| moving.collect_map()),
+            eligible: eligible
+                .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
+                .collect_map(),
+            groups: self.groups_with_problems(),
+            unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
+            transactions: self.diagnosis.transactions.found.clone(),
+            history: history::of(self),
+            ..Facts::default()
+        }
+    }
+
+    fn silent_quorum(&self) -> Option<String> {
+        match self.quorum.as_ref().map(|seen| &seen.value) {
+            // `kr pulse` polls only once, so there is no earlier response that could be outdated.
+            Some(Err(UnknownReason::Failed(why) | UnknownReason::Unreachable(why))) => Some(why.to_string()),
+            _ => self
+                .failures
+                .get(&Purpose::Quorum)
+                .filter(|_| self.is_quorum_lost())
+                .map(|failure| failure.error.to_string()),
+        }
+    }
+
+    fn node_facts(&self) -> NodeFacts {
+        let seen =
+            self.watched.nodes.as_ref().filter(|seen| self.outdated(seen.as_of, NODES_CURRENT).is_none());
+        let mut nodes = seen.map(|seen| seen.value.0.clone()).unwrap_or_default();
+        for id in self.reach.keys().filter(|id| self.reach_age(**id).is_none()) {
+            let newer = history::last_attempt(self, *id)
+                .filter(|attempt| seen.is_none_or(|seen| seen.as_of < attempt.as_of));
+            nodes.processes.extend(newer.map(|attempt| (*id, attempt.value.process())));
+        }
+        nodes
+    }
+
+    /// Returns the topics with problems and some others. With a silent broker, any topic may be affected.
+    fn topic_facts(&self, has_silent_broker: bool) -> Vec<Topic> {
+        let mut healthy = if self.counts.under_replicated > 0 { 0 } else { HEALTHY_MAX };
+        let wanted = self.summaries.iter().filter(|summary| {
+            let is_ill = summary.counts.under_replicated + summary.counts.under_min > 0
+                || summary.criteria.reassignments.is_some();
+            has_silent_broker || is_ill || &**summary.name() == CONSUMER_OFFSETS || {
+                healthy += summary.counts.partitions;
+                healthy <= HEALTHY_MAX
+            }
+        });
+        wanted.map(|summary| topic(summary.topic())).collect()
+    }
+}
+
+fn topic(columns: &TopicColumns) -> Topic {
+    let partitions = columns.partitions().map(|(id, at)| Partition {
+        id,
+        leader: at.leader,
+        leader_epoch: at.epoch,
+        replicas: at.replicas.to_vec(),
+        isr: at.isr.to_vec(),
+        offline: at.offline.to_vec(),
+    });
+    Topic {
+        name: columns.name.to_string(),
+        id: columns.id,
+        is_internal: columns.is_internal,
+        partitions: partitions.collect(),
+    }
+}
+
+impl Broker {
+    /// Returns the broker as the client describes it.
+    pub(crate) fn node(&self) -> ClusterNode {
+        let address =
+            self.address.parse().unwrap_or_else(|_| Address { host: self.address.to_string(), port: 0 });
+        ClusterNode {
+            id: self.id,
+            address,
+            rack: self.rack.as_deref().map(str::to_owned),
+            is_fenced: Some(self.is_fenced),
+        }
+    }
+}
+
+impl Quorum {
+    /// Returns the quorum as the client describes it.
+    fn status(&self) -> QuorumStatus {
+        let replica = |replica: &QuorumReplica| admin::QuorumReplica {
+            id: replica.id,
+            directory: replica.directory.as_deref().and_then(parse_uuid_text).map(DirectoryId),
+            log_end_offset: replica.end,
+            last_fetch_ms: replica.last_fetch.map(|at| at.0),
+            last_caught_up_ms: replica.last_caught_up.map(|at| at.0),
+        };
+        let node = |voter: &QuorumReplica| {
+            Some(QuorumNode {
+                id: voter.id,
+                listeners: vec![(String::new(), voter.address.as_ref()?.parse().ok()?)],
+            })
+        };
+        QuorumStatus {
+            leader: self.leader,
+            leader_epoch: self.epoch,
+            high_watermark: self.high_watermark,
+            voters: self.voters.iter().map(replica).collect(),
+            observers: self.observers.iter().map(replica).collect(),
+            nodes: self.voters.iter().filter_map(node).collect(),
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! Recent events and connection attempts that the diagnosis depends on.
+
+use std::time::Duration;
+
+use kr_health::History;
+use kr_wire::ids::NodeId;
+
+use super::ClusterState;
+use super::quorum::{is_new_leader, leader_now};
+use crate::event::{Change, Event};
+use crate::snapshot::{ObservedValue, Reachability, Source};
+
+/// Period in which controller changes are counted.
+const ELECTION_WINDOW: Duration = Duration::from_secs(600);
+/// Time for which an unclean election remains an alarm and a finding of its partition.
+const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
+
+/// Returns the recent events.
+pub(super) fn of(cluster: &ClusterState) -> History {
+    // The oldest known controller is not a change.
+    let changes = cluster.terms.iter().take(cluster.terms.len().saturating_sub(1));
+    let was_shut_down =
+        |id: &NodeId| fence_of(cluster, *id).is_some_and(|fence| shutdown_before(cluster, fence).is_some());
+    History {
+        unclean_elections: unclean_elections(cluster)
+            .filter_map(|event| event.change.topic_partition().cloned())
+            .collect(),
+        controller_changes: changes
+            .take_while(|term| cluster.now.since(term.since.latest()) < ELECTION_WINDOW)
+            .count(),
+        // Before the start of the screen, only the leader is known.
+        is_controller_new: cluster.is_before_start()
+            || cluster
+                .known_quorum()
+                .is_some_and(|quorum| is_new_leader(cluster, leader_now(cluster, quorum))),
+        shut_down: cluster
+            .brokers()
+            .iter()
+            .filter(|broker| broker.is_fenced)
+            .map(|broker| broker.id)
+            .filter(was_shut_down)
+            .collect(),
+    }
+}
+
+/// Returns the recent unclean elections, newest first.
+pub fn unclean_elections(cluster: &ClusterState) -> impl Iterator<Item = &Event> {
+    let events = cluster.event_index.unclean().filter_map(|number| cluster.event(number));
+    events.map(|event| &**event).take_while(|event| cluster.now.since(event.when.latest()) < UNCLEAN_FOR)
+}
+
+/// Returns the last connection attempt to a broker that is out of service. An answer from before its failure does not
+/// count.
+pub fn last_attempt(cluster: &ClusterState, id: NodeId) -> Option<&ObservedValue<Reachability>> {
+    let seen = cluster.reach.get(&id)?;
+    let has_failed_since = cluster.is_silent(id) && cluster.pulses[&id].as_of > seen.as_of;
+    let is_overtaken = seen.source != Source::Probe || has_failed_since;
+    (!(is_overtaken && matches!(seen.value, Reachability::Answers(_)))).then_some(seen)
+}
+
+/// Returns the event by which the broker was fenced, if it has not been unfenced since.
+pub fn fence_of(cluster: &ClusterState, id: NodeId) -> Option<&Event> {
+    let is_wanted = |event: &&Event| matches!(event.change, Change::Fence(_) | Change::Unfence(_));
+    cluster.registration_events(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
+}
+
+/// Returns the controlled shutdown that preceded a fence, in which the broker handed over its leaderships. Only the
+/// metadata log contains it.
+pub fn shutdown_before<'a>(cluster: &'a ClusterState, fence: &Event) -> Option<&'a Event> {
+    let Change::Fence(fenced) = &fence.change else { return None };
+    let before = cluster.registration_events(fenced.broker).skip_while(|event| *event != fence).nth(1)?;
+    matches!(&before.change, Change::Shutdown(shut) if shut.epoch == fenced.epoch).then_some(before)
+}

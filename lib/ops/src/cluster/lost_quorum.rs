@@ -1,0 +1,47 @@
+//! Explains why a request that needs the active controller gets no answer.
+
+use std::time::Duration;
+
+use kr_client::{Client, Error, ErrorClass};
+use kr_health::collect::probe_voters;
+use kr_health::nodes::NodeFacts;
+use kr_health::{Facts, diagnose};
+
+use crate::error::OpsError;
+
+/// Time without an answer after which the voters are asked. An election is usually faster.
+const ASKED_AFTER: Duration = Duration::from_secs(2);
+
+/// Runs a request. If no controller answers it, the hints of the error say which voters do.
+pub async fn explaining<T>(
+    client: &Client,
+    request: impl Future<Output = Result<T, Error>>,
+) -> Result<T, OpsError> {
+    let mut voters = Vec::new();
+    // No time would be left after the request.
+    let probe = async {
+        tokio::time::sleep(client.patience(ASKED_AFTER)).await;
+        voters = probe_voters(client).await;
+        std::future::pending().await
+    };
+    let error = match tokio::select! { outcome = request => outcome, outcome = probe => outcome } {
+        Ok(value) => return Ok(value),
+        Err(error) => error,
+    };
+    if voters.is_empty()
+        || !matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary | ErrorClass::Unreachable)
+    {
+        return Err(error.into());
+    }
+    let facts = Facts {
+        silent_quorum: Some(error.to_string()),
+        nodes: NodeFacts { voters, ..NodeFacts::default() },
+        ..Facts::default()
+    };
+    let hints = diagnose(&facts)
+        .into_iter()
+        .flat_map(|cause| [vec![cause.title], cause.evidence, cause.next].concat());
+    let mut error = OpsError::from(error);
+    error.hints = hints.collect();
+    Err(error)
+}

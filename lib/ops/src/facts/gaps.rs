@@ -1,0 +1,50 @@
+//! Data that could not be read, and the checks that are skipped because of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_health::Data;
+use kr_health::checks::Check;
+
+use crate::report::Failure;
+
+/// Failures to read data. Those with the same data and the same error are counted, because there may be one per topic.
+#[derive(Debug, Default)]
+pub struct Gaps(BTreeMap<(Vec<Data>, String), (Failure, usize)>);
+
+impl Gaps {
+    /// Records a failure that leaves these kinds of data incomplete.
+    pub fn add(&mut self, data: &[Data], failure: Failure) {
+        self.0.entry((data.to_vec(), failure.name.clone())).or_insert((failure, 0)).1 += 1;
+    }
+
+    /// Returns the data that is incomplete.
+    pub fn data(&self) -> BTreeSet<Data> {
+        self.0.keys().flat_map(|(lacking, _)| lacking).copied().collect()
+    }
+
+    /// Returns one failure of each kind that affects this data.
+    pub fn failures(&self, needs: &BTreeSet<Data>) -> Vec<Failure> {
+        let affecting =
+            self.0.iter().filter(|((lacking, _), _)| lacking.iter().any(|data| needs.contains(data)));
+        affecting.map(|(_, (failure, _))| failure.clone()).collect()
+    }
+
+    /// Returns the ids of the checks that lack data, and the failures, each with the checks that it affects.
+    pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<&'static str>, Vec<Failure>) {
+        let (mut skipped, mut failures) = (BTreeSet::new(), Vec::new());
+        for ((data, _), (failure, count)) in &self.0 {
+            let affected =
+                checks.iter().filter(|check| check.rule.needs.iter().any(|need| data.contains(need)));
+            let ids: Vec<&'static str> = affected.map(|check| check.id).collect();
+            if ids.is_empty() {
+                continue;
+            }
+            let more =
+                if *count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
+            let message = format!("{}{more}; skipped or incomplete: {}", failure.message, ids.join(","));
+            failures.push(Failure { message, ..failure.clone() });
+            skipped.extend(ids);
+        }
+        (skipped, failures)
+    }
+}

@@ -1,0 +1,249 @@
+//! Reads the [`Facts`] about a cluster once, for `kr doctor` and the `explain` commands.
+
+mod gaps;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kr_client::admin::{ConfigTarget, Listing};
+use kr_client::cluster_view::Topic;
+use kr_client::{Client, Error, ErrorClass, Route};
+use kr_collections::CollectMap as _;
+use kr_health::collect::{self, GroupSurvey, NodeRequest};
+use kr_health::{Data, Facts};
+use kr_text::causes::with_causes;
+use kr_wire::ids::NodeId;
+use tokio::time::timeout;
+
+pub use self::gaps::Gaps;
+use crate::cluster::unconfirmed::{self, Unanswered, no_answer_within};
+use crate::error::{Kind, OpsError};
+use crate::report::{Failure, hidden_failure};
+use crate::topic::health::led_by_answering;
+
+/// Maximum time to wait for nodes that may be down.
+const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Data that each broker reports only for itself.
+const OF_EACH_BROKER: &[Data] =
+    &[Data::BrokerConfigs, Data::LogDirs, Data::Versions, Data::Groups, Data::Transactions];
+
+/// Facts that a command needs. The brokers, the quorum and the metadata of all topics are always read.
+#[derive(Clone, Debug, Default)]
+pub struct Wanted {
+    /// Kinds of data.
+    pub data: BTreeSet<Data>,
+    /// True for all configs. Otherwise only those are read that causes depend on.
+    pub all_configs: bool,
+    /// Topics that the command is about; `None` for all.
+    pub topics: Option<BTreeSet<String>>,
+}
+
+impl Wanted {
+    /// Returns what the causes in the cluster depend on, without the groups.
+    pub fn causes() -> Self {
+        use Data::*;
+        Self {
+            data: [Topics, TopicConfigs, BrokerConfigs, LogDirs, Quorum, Reassignments, Transactions].into(),
+            ..Self::default()
+        }
+    }
+}
+
+/// Facts with the reasons why some are missing.
+#[derive(Debug, Default)]
+pub struct Reading {
+    /// Facts that were read.
+    pub facts: Facts,
+    /// Data that could not be read.
+    pub gaps: Gaps,
+}
+
+impl Reading {
+    /// Reads facts. Fails only if the list of brokers or topics is unavailable. Controllers report only the quorum.
+    pub async fn of(client: &Client, wanted: &Wanted) -> Result<Self, OpsError> {
+        let mut reading = Self::default();
+        if client.options().controllers {
+            let data = [OF_EACH_BROKER, &[Data::Topics, Data::TopicConfigs, Data::Reassignments]].concat();
+            reading
+                .gaps
+                .add(&data, Failure::new("INCOMPLETE", "brokers", "controllers report only the quorum"));
+            reading.read_nodes(client).await;
+            reading.read_node_details(client, wanted).await;
+        } else {
+            Box::pin(reading.read_from_brokers(client, wanted)).await?;
+        }
+        reading.facts.unknown = reading.gaps.data();
+        Ok(reading)
+    }
+
+    async fn read_from_brokers(&mut self, client: &Client, wanted: &Wanted) -> Result<(), OpsError> {
+        // A broker that is cut off from the controllers keeps reporting its last state.
+        client.catch_up(&[]).await;
+        self.facts.brokers = client.describe_cluster().await?.brokers;
+        self.facts.topics = client.list_topics().await?;
+        self.note_hidden(client, Listing::Topics, Data::Topics).await;
+        self.facts.caps_min_isr = client.node_versions(Route::Any).await?.caps_min_isr();
+        self.read_nodes(client).await;
+        if let Some(outdated) = unconfirmed::outdated(client).filter(|_| self.facts.silent_quorum.is_none()) {
+            self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
+        }
+        self.read_reassignments(client).await;
+        self.read_eligible_replicas(client).await;
+        self.read_node_details(client, wanted).await;
+        self.read_topic_configs(client, wanted).await;
+        if wanted.data.contains(&Data::Transactions) {
+            self.read_transactions(client, wanted).await;
+        }
+        if wanted.data.contains(&Data::GroupProgress) {
+            self.read_groups(client).await;
+        }
+        Ok(())
+    }
+
+    async fn note_hidden(&mut self, client: &Client, listing: Listing, data: Data) {
+        if let Some(hidden) = client.hidden(listing).await {
+            self.gaps.add(&[data], hidden_failure(&hidden));
+        }
+    }
+
+    /// Asks the quorum and all brokers at once, so that unavailable nodes cause only one delay.
+    async fn read_nodes(&mut self, client: &Client) {
+        let wait = client.patience(NODE_TIMEOUT);
+        let in_service: Vec<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
+        let quorum = async { (timeout(wait, client.describe_quorum()).await, Timestamp::now()) };
+        let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
+        self.facts.now_ms = now.as_millisecond();
+        match quorum {
+            Ok(Ok(quorum)) => self.facts.quorum = Some(quorum),
+            Ok(Err(Error::Unsupported { .. })) => self.facts.is_zookeeper = true,
+            Ok(Err(error)) if error.class() == ErrorClass::Denied => {
+                self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
+            }
+            Ok(Err(error)) => self.facts.silent_quorum = Some(with_causes(&error)),
+            Err(_) => self.facts.silent_quorum = Some(no_answer_within(wait)),
+        }
+        if self.facts.silent_quorum.is_some() {
+            self.gaps.add(&[Data::Quorum, Data::Reassignments], silent("quorum", "no controller answers"));
+        }
+        for (broker, answer) in versions {
+            match answer {
+                Ok(versions) => drop(self.facts.features.insert(broker, versions.features)),
+                Err(Unanswered { why, .. }) => {
+                    let target = format!("broker {broker}");
+                    self.gaps.add(OF_EACH_BROKER, silent(&target, &format!("{target} does not answer")));
+                    self.facts.unreachable.insert(broker, why);
+                }
+            }
+        }
+    }
+
+    /// Returns the brokers that answer.
+    fn answering(&self) -> Vec<NodeId> {
+        self.facts.features.keys().copied().collect()
+    }
+
+    /// Requests the reassignments, which only the controller knows.
+    async fn read_reassignments(&mut self, client: &Client) {
+        if self.facts.silent_quorum.is_some() {
+            return;
+        }
+        match client.list_reassignments(None).await {
+            Ok(under_way) => self.facts.under_way = Some(under_way),
+            Err(Error::Unsupported { .. }) => {}
+            Err(error) => self.gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
+        }
+    }
+
+    /// Requests the eligible leader replicas of offline partitions. They do not exist before Kafka 4.0.
+    async fn read_eligible_replicas(&mut self, client: &Client) {
+        let lacks_leader = |topic: &&Topic| topic.partitions.iter().any(|p| p.leader.is_none());
+        let names: Vec<&str> =
+            self.facts.topics.iter().filter(lacks_leader).map(|t| t.name.as_str()).collect();
+        if names.is_empty() {
+            return;
+        }
+        let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
+        self.facts.eligible =
+            eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map();
+    }
+
+    async fn read_node_details(&mut self, client: &Client, wanted: &Wanted) {
+        let mut request =
+            NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(&self.facts) };
+        request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
+        request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
+        if let Some(topics) = &wanted.topics {
+            request.lagging_topics.retain(|topic| !topics.contains(topic));
+            request.lagging_topics.extend(topics.iter().cloned());
+        }
+        let (nodes, errors) = request.send(client).await;
+        self.facts.nodes = nodes;
+        for (data, target, error) in errors {
+            self.gaps.add(&[data], Failure::of(target, &error));
+        }
+    }
+
+    async fn read_topic_configs(&mut self, client: &Client, wanted: &Wanted) {
+        let is_needed = |topic: &&Topic| {
+            wanted.topics.as_ref().is_none_or(|topics| topics.contains(&topic.name))
+                || topic.partitions.iter().any(|partition| partition.isr.len() < partition.replicas.len())
+        };
+        let topics: Vec<_> = self
+            .facts
+            .topics
+            .iter()
+            .filter(is_needed)
+            .map(|topic| ConfigTarget::Topic(topic.name.clone()))
+            .collect();
+        let keys: Option<&[&str]> = if wanted.all_configs { None } else { Some(&["min.insync.replicas"]) };
+        let (configs, errors) = collect::configs(client, &topics, keys).await;
+        self.facts.topic_configs = configs;
+        for (target, error) in errors {
+            self.gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
+        }
+    }
+
+    async fn read_transactions(&mut self, client: &Client, wanted: &Wanted) {
+        let mut partitions =
+            led_by_answering(&self.facts.topics, |leader| self.facts.features.contains_key(&leader));
+        partitions.retain(|partition| {
+            wanted.topics.as_ref().is_none_or(|topics| topics.contains(&*partition.topic))
+        });
+        let survey = collect::blocking_transactions(client, partitions).await;
+        self.facts.transactions = survey.found;
+        for (target, error) in &survey.unread {
+            self.gaps.add(&[Data::Transactions], Failure::of(target, error));
+        }
+    }
+
+    async fn list_groups(&mut self, client: &Client) -> Vec<String> {
+        self.note_hidden(client, Listing::Groups, Data::Groups).await;
+        let (groups, failed) = client.list_groups_on(self.answering()).await;
+        for (_, error) in failed {
+            self.gaps.add(&[Data::Groups], Failure::of("groups", &error));
+        }
+        groups.into_iter().map(|group| group.id).collect()
+    }
+
+    async fn read_groups(&mut self, client: &Client) {
+        let names = self.list_groups(client).await;
+        let unreachable = self.facts.unreachable.keys().copied().collect();
+        let mut survey = GroupSurvey::new(client, &unreachable);
+        match survey.summarize(&names).await {
+            Ok(groups) => self.facts.groups = groups.into_iter().map(Arc::new).collect(),
+            Err(error) => self.gaps.add(&[Data::GroupProgress], Failure::of("groups", &error)),
+        }
+        for (group, error) in survey.unread {
+            self.gaps.add(&[Data::GroupProgress], Failure::of(format!("group {group}"), &error));
+            self.facts.unread_groups.push(group.into());
+        }
+    }
+}
+
+/// Returns the failure for a node that did not answer in time.
+fn silent(target: &str, message: &str) -> Failure {
+    Failure { kind: Kind::Unreachable, ..Failure::new(ErrorClass::TimedOut.name(), target, message) }
+}

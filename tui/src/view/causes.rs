@@ -1,0 +1,87 @@
+//! Causes of problems with their evidence and next steps: the list of alarms, and the top of each explanation.
+
+use kr_health::{Cause, Severity, Subject};
+use kr_monitor::format::words::count_more;
+use ratatui::Frame;
+use ratatui::text::Line;
+
+use super::text::wrap;
+use super::widgets::{paragraph, window};
+use crate::cli_equivalent::in_advice;
+use crate::model::{Model, overview};
+use crate::theme::{Part, Theme, Tone};
+
+/// Maximum number of causes in the list.
+const LISTED_MAX: usize = 200;
+
+/// Returns the marks that show the severity without colour.
+pub fn marks(cause: &Cause) -> &'static str {
+    match cause.severity {
+        Severity::Information => "?",
+        Severity::Warning => "!",
+        Severity::Error | Severity::Blocker => "!!",
+    }
+}
+
+/// Returns the title of a cause with its marks.
+pub fn title(theme: Theme, cause: &Cause) -> Line<'static> {
+    theme.line(format!("{} {}", cause.title, marks(cause)), Tone::from(cause.severity))
+}
+
+/// Returns the line for a cluster without alarms.
+pub fn verdict(model: &Model) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    match overview::doubt(cluster).is_none() && cluster.gaps().is_empty() {
+        true => theme.line(format!("{} no alarms", theme.symbols().bullet), Tone::Good),
+        false => theme.line("no alarms in what could be checked", Tone::Plain),
+    }
+}
+
+/// Returns a cause with its effects, its evidence and the next steps.
+pub fn lines(model: &Model, cause: &Cause, width: u16) -> Vec<Line<'static>> {
+    let theme = model.theme;
+    let mut lines = wrap(title(theme, cause), width, 2);
+    for text in cause.effects.describe().iter().chain(&cause.evidence) {
+        lines.extend(wrap(theme.plain(format!("  {text}")), width, 4));
+    }
+    for step in &cause.next {
+        let arrow = theme.span(format!("  {} ", theme.symbols().arrow), Part::Key);
+        lines.extend(wrap(arrow + theme.plain(in_advice(model, step)), width, 4));
+    }
+    lines
+}
+
+/// Returns the titles of the causes in the cluster that concern an object.
+pub fn titles(model: &Model, subject: &Subject, width: u16) -> Vec<Line<'static>> {
+    let causes = model
+        .cluster_state()
+        .causes()
+        .iter()
+        .filter(|cause| !cause.kind.is_of_group() && cause.concerns(subject));
+    causes.flat_map(|cause| wrap(title(model.theme, cause), width, 2)).collect()
+}
+
+/// Draws the list of all causes, and what could not be checked.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
+    let (theme, cluster, screen) = (model.theme, model.cluster_state(), frame.area());
+    let area = window(
+        frame,
+        theme,
+        (screen.width.min(120), screen.height - 2),
+        "Alarms",
+        "up and down scroll, esc closes",
+    );
+    let causes = cluster.causes();
+    let mut all: Vec<_> = causes.is_empty().then(|| verdict(model)).into_iter().collect();
+    for cause in causes.iter().take(LISTED_MAX) {
+        all.extend(lines(model, cause, area.width));
+        all.push(Line::default());
+    }
+    all.extend(
+        (causes.len() > LISTED_MAX).then(|| theme.line(count_more(causes.len() - LISTED_MAX), Tone::Dim)),
+    );
+    all.extend(
+        cluster.gaps().iter().flat_map(|gap| wrap(theme.dim(format!("not checked: {gap}")), area.width, 2)),
+    );
+    paragraph(frame, theme, area, all, top);
+}
