@@ -41,6 +41,8 @@ class ClusterTests:
         self.assertEqual((3, 3), (verdict.returncode, verdict.stdout.split().count(b"stopped")))
 
     def test_pulse(self):
+        explained = self.kr("explain", 1, "-o", "name", check=False)
+        self.assertIn((explained.returncode, explained.stdout), [(0, b""), (3, b"disk-full\n")], explained.stderr)
         pulse = self.item("pulse")
         self.assertEqual(set(self.nodes), {row["id"] for row in pulse["brokers"]})
         self.assertEqual(len(self.items("partition", "list", "--internal")), pulse["partitions"])

@@ -1,0 +1,220 @@
+"""Incidents and healthy situations for the suite `diagnosis`. Each function stages one."""
+
+import json
+import signal
+import threading
+import time
+
+from batches import batch
+from cluster import Cluster
+from scripted_member import ScriptedMember, connect, coordinator
+from waiting import until
+
+
+class Stage:
+    """Cluster with the topic `orders`. Broker N leads partition N - 1."""
+
+    def __init__(self, cluster, test):
+        self.cluster, self.test, self.kr = cluster, test, cluster.admin
+        self.brokers = cluster.bootstrap.split(",")
+        self.ended = threading.Event()
+        test.addCleanup(self.ended.set)
+        self.written = {}
+        self.topic("orders", "1:2:3,2:3:1,3:1:2" if len(self.brokers) > 1 else "1")
+
+    def dev(self, *words):
+        self.cluster.kr("dev", *words, "--name", self.cluster.name)
+
+    def fail(self, verb, *nodes):
+        """Kills, stops or pauses nodes."""
+        if isinstance(self.cluster, Cluster):
+            return self.dev(verb, *nodes)
+        for node in nodes:
+            self.cluster.nodes[node].send_signal({"kill": signal.SIGKILL, "stop": signal.SIGTERM, "pause": signal.SIGSTOP}[verb])
+
+    def topic(self, name, assignment="1:2:3", *options, old=0):
+        """Creates a topic with this number of records that are an hour old."""
+        self.kr("topic", "create", name, "--assign", assignment, *options)
+        self.kr("wait", "--for", f"isr-full={name}")
+        if old:
+            self.kr("produce", name, "-T", "-1h", stdin=b"record\n" * old)
+        self.written[name] = old
+
+    def repeat(self, action, seconds):
+        """Runs an action in the background until the test ends."""
+
+        def loop():
+            try:
+                while not self.ended.wait(seconds):
+                    action()
+            except Exception:
+                if not self.ended.is_set():
+                    raise
+
+        threading.Thread(target=loop, daemon=True).start()
+
+    def write(self, topic, partition=0):
+        """Keeps writing 10 records a second to a partition on its first leader."""
+        connection = connect(self.brokers[partition])
+
+        def produce():
+            data = [{"Name": topic, "PartitionData": [{"Index": partition, "Records": batch(-1, -1, -1, transactional=False)}]}]
+            connection.ask("Produce", 11, {"Acks": 1, "TimeoutMs": 5000, "TopicData": data})
+            self.written[topic] += 1
+
+        self.repeat(produce, 0.1)
+
+    def member(self, group="billing", topic="jobs", client="app"):
+        return ScriptedMember(self.cluster.bootstrap, group, topic, client).join()
+
+    def consume(self, group, seconds, client="app"):
+        """Starts a member that keeps up with the topic `live`, and commits at this interval."""
+        member = self.member(group, "live", client).commit(self.written["live"])
+        self.repeat(lambda: member.commit(self.written["live"]), seconds)
+
+    def controller(self):
+        return json.loads(self.kr("quorum", "status", "-o", "json").stdout)["items"][0]["leader"]
+
+
+def stuck_group(stage, assignment="1:2:3", *options):
+    stage.topic("jobs", assignment, *options, old=500)
+    return stage.member().commit(1)
+
+
+def one_stuck_group_of_many(stage):
+    stuck_group(stage)
+    for number in range(150):
+        stage.member(f"app-{number}").commit(500).connection.close()
+
+
+def slow_group(stage):
+    member, offsets = stuck_group(stage), iter(range(2, 500))
+    stage.write("jobs")
+    stage.repeat(lambda: member.commit(next(offsets)), 1)
+
+
+def stopped_group(stage):
+    stuck_group(stage).leave()
+    stage.write("jobs")
+
+
+def expiring_records(stage):
+    stuck_group(stage, "1:2:3", "-C", "retention.ms=70m")
+
+
+def lost_records(stage):
+    stuck_group(stage)
+    stage.kr("topic", "trim", "jobs", "--to", "100", "--yes")
+
+
+def stuck_rebalance(stage):
+    stuck_group(stage)
+    stage.repeat(stage.member, 0)
+
+
+def rebalance_loop(stage):
+    stage.topic("jobs")
+    stage.repeat(stage.member(client="healthy").heartbeat, 2)
+    stage.repeat(lambda: stage.member(client="crashing").leave(), 0)
+
+
+def slow_polls(stage):
+    """The only member leaves after each batch, as when it exceeds max.poll.interval.ms, and so never commits."""
+    members = [stuck_group(stage)]
+    stage.repeat(lambda: (members.pop().leave(), members.append(stage.member())), 5)
+
+
+def hanging_transaction(stage):
+    stage.topic("jobs")
+    connection, request = coordinator(stage.cluster.bootstrap, "old", 1), {"TransactionalId": "old", "TransactionTimeoutMs": 60_000}
+    producer = until("the id is known", lambda: (found := connection.ask("InitProducerId", 4, request))["ErrorCode"] == 0 and found)
+    records = batch(producer["ProducerId"], producer["ProducerEpoch"], 0, age=3600)
+    data = [{"Name": "jobs", "PartitionData": [{"Index": 0, "Records": records}]}]
+    connect(stage.brokers[0]).ask("Produce", 11, {"TransactionalId": "old", "Acks": -1, "TimeoutMs": 5000, "TopicData": data})
+    stage.member().commit(0)
+
+
+def offline_partition(stage):
+    stuck_group(stage, "3", "-C", "min.insync.replicas=1")
+    stage.fail("kill", 3)
+
+
+def rebalance_without_quorum(stage):
+    stuck_rebalance(stage)
+    described = json.loads(stage.kr("group", "describe", "billing", "-o", "json").stdout)["items"][0]
+    stage.fail("kill", *{1, 2, 3} - {described["coordinator"]})
+
+
+def cut_off_controller(stage):
+    """Clients ask the node that is cut off first."""
+    node = stage.controller()
+    stage.dev("partition", node)
+    stage.cluster.bootstrap = stage.brokers[node - 1]
+
+
+def slow_links(stage, *words):
+    for partition in range(3):
+        stage.write("orders", partition)
+    stage.dev("slow", *words, "--delay", "5s")
+
+
+def failed_disk(stage):
+    stage.dev("fail-disk", 2, "--log-dir", 2)
+    for partition in range(3):
+        stage.write("orders", partition)
+
+
+def throttled_follower(stage):
+    stage.kr("topic", "config", "set", "orders", "follower.replication.throttled.replicas=*", "--yes")
+    stage.kr("broker", "config", "set", 3, "follower.replication.throttled.rate=1024", "--yes")
+    stage.dev("stop", 3)
+    stage.kr("produce", "orders", "-p", 0, "-z", "none", stdin=(b"x" * 10_000 + b"\n") * 3_000)
+    stage.dev("start", 3)
+
+
+def busy_groups(stage):
+    """Groups that are all healthy."""
+    stage.topic("jobs", old=500)
+    stage.topic("live")
+    stage.write("live")
+    stage.member("idle").commit(500)
+    stage.member("retired").commit(1).leave()
+    stage.member("moved-on").commit(1).leave()
+    stage.consume("moved-on", 5)
+    stage.consume("usual", 5)
+    stage.consume("rare", 45)
+    stage.consume("connect-files", 60, "connector-consumer-files-0")
+    stage.consume("counts", 30, "counts-1-StreamThread-1-consumer")
+    stage.member("never-commits", "live")
+    replay, offsets = stage.member("replay").commit(0), iter(range(500))
+    stage.repeat(lambda: replay.commit(next(offsets)), 1)
+
+    def run_batch():
+        member = stage.member("batch", "live")
+        time.sleep(3)
+        member.commit(stage.written["live"]).leave()
+
+    stage.repeat(run_batch, 8)
+
+
+def deployment(stage):
+    """Replaces three members, one every eight seconds."""
+    stage.topic("jobs")
+
+    def run(seconds):
+        member, end = stage.member(), time.monotonic() + seconds
+        while time.monotonic() < end and not stage.ended.wait(1):
+            member.heartbeat()
+        member.leave()
+
+    for lifetime in (8, 16, 24):
+        stage.repeat(lambda lifetime=lifetime: (run(lifetime), run(600)), 0)
+
+
+def throttled_move(stage):
+    stage.topic("large", "1:2")
+    stage.kr("produce", "large", "-z", "none", stdin=(b"x" * 10_000 + b"\n") * 3_000)
+    plan = json.dumps({"version": 1, "partitions": [{"topic": "large", "partition": 0, "replicas": [1, 3]}]})
+    stage.kr("topic", "config", "set", "large", "follower.replication.throttled.replicas=0:3")
+    stage.kr("broker", "config", "set", 3, "follower.replication.throttled.rate=10240")
+    stage.kr("reassign", "run", "-", "--no-wait", "--yes", stdin=plan.encode())
