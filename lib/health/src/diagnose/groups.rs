@@ -16,7 +16,7 @@ use kr_text::shell::operand;
 use crate::cause::{Cause, CauseKind};
 use crate::checks::settings::too_few_brokers_for_offsets;
 use crate::facts::Facts;
-use crate::group::GroupProblem;
+use crate::group::{GroupProblem, GroupSummary};
 
 /// Adds the groups to the effects of the causes that block them, and new causes for the others.
 pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
@@ -25,10 +25,12 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let topics: BTreeMap<&str, &Topic> =
         facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
     let mut own = Vec::new();
-    let problems = facts.groups.iter().filter_map(|group| Some((&group.id, Some(group.problem.as_ref()?))));
-    for (id, problem) in problems.chain(facts.unread_groups.iter().map(|id| (id, None))) {
-        let stalled = problem.map_or(&[][..], |problem| &problem.stalled);
-        let broken = broken_partitions(facts, &topics, id, stalled);
+    let problems =
+        facts.groups.iter().map(|group| (&group.id, group.problem.as_ref(), suspects(group, &topics)));
+    let problems = problems.filter(|(_, problem, stalled)| problem.is_some() || !stalled.is_empty());
+    for (id, problem, stalled) in problems.chain(facts.unread_groups.iter().map(|id| (id, None, Vec::new())))
+    {
+        let broken = broken_partitions(facts, &topics, id, &stalled);
         let blocks = |cause: &&mut Cause| match (cause.kind, problem.map(|problem| problem.kind)) {
             (_, Some(CauseKind::LostRecords | CauseKind::ExpiringRecords))
             | (CauseKind::UncleanElection, _) => false,
@@ -46,6 +48,21 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         own.extend(problem.filter(|_| !is_blocked).map(|problem| of_group(id, problem)));
     }
     causes.extend(own);
+}
+
+/// Returns the partitions in which a group makes no progress, or else those of the topics whose lag could not be read.
+fn suspects(group: &GroupSummary, topics: &BTreeMap<&str, &Topic>) -> Vec<TopicPartition> {
+    if let Some(problem) = &group.problem {
+        return problem.stalled.clone();
+    }
+    let unknown = group
+        .topics
+        .iter()
+        .filter(|read| group.members > 0 && !read.is_abandoned && read.lag.exact().is_none());
+    let unknown = unknown.filter_map(|read| topics.get(&*read.topic));
+    unknown
+        .flat_map(|topic| topic.partitions.iter().map(|at| TopicPartition::new(topic.name.as_str(), at.id)))
+        .collect()
 }
 
 /// Returns the stalled partitions that cannot be read, and the group's partition of `__consumer_offsets` if it cannot be
