@@ -136,6 +136,8 @@ pub struct NodeConfig {
     pub rack: Option<String>,
     /// Profile for all timeouts that `properties` does not set.
     pub profile: Profile,
+    /// True if the controller compares the logs of a partition whose in-sync replicas have all crashed. Kafka does not.
+    pub compares_logs: bool,
     /// Kafka properties set by the user. They override the profile and the defaults.
     pub properties: BTreeMap<String, String>,
     /// Initial metadata of a new cluster.
@@ -178,6 +180,7 @@ impl NodeConfig {
             more_log_dirs: Vec::new(),
             rack: None,
             profile: Profile::default(),
+            compares_logs: true,
             properties: BTreeMap::new(),
             seed: None,
             feature_levels: BTreeMap::new(),

@@ -255,7 +255,8 @@ impl Node {
 
     fn controller_status(&self) -> Option<ControllerStatus> {
         let is_starting = self.broker.as_ref().is_some_and(|broker| broker.lifecycle.is_fenced());
-        (self.is_active_controller() && !is_starting).then(|| ControllerStatus::of(self.quorum.image()))
+        (self.is_active_controller() && !is_starting)
+            .then(|| ControllerStatus::of(self.quorum.image(), self.env.config.compares_logs))
     }
 
     pub(crate) fn is_active_controller(&self) -> bool {

@@ -331,6 +331,7 @@ fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConf
         session_timeout: settings.session_timeout,
         lost_grace: settings.hints.then_some(LOST_GRACE),
         patience: config.session_patience(),
+        compares_logs: config.compares_logs,
         max_idle: settings.metadata_max_idle,
         quorum: config.voters.iter().map(|v| v.id).collect::<Vec<NodeId>>(),
         static_config: config.effective_properties(),

@@ -65,7 +65,7 @@ pub struct ControllerStatus {
 }
 
 impl ControllerStatus {
-    pub(crate) fn of(image: &Image) -> Self {
+    pub(crate) fn of(image: &Image, compares_logs: bool) -> Self {
         let unfenced =
             image.brokers().filter(|broker| !broker.fenced).map(|broker| (broker.id, broker.epoch));
         let mut status = Self { unfenced: unfenced.collect_map(), ..Self::default() };
@@ -73,7 +73,7 @@ impl ControllerStatus {
             for (index, partition) in &topic.partitions {
                 match partition.leader {
                     Some(leader) => status.leaders.extend([leader]),
-                    None if image.expects_recovery(partition) => status.recovering += 1,
+                    None if compares_logs && image.expects_recovery(partition) => status.recovering += 1,
                     None => {
                         status.offline += 1;
                         if status.offline <= OFFLINE_EXAMPLES {

@@ -104,6 +104,7 @@ impl Site {
             feature_levels: self.state.feature_levels.clone(),
             rack: node.rack.clone(),
             profile: self.state.profile,
+            compares_logs: self.state.profile == kr_node::Profile::Fast,
             properties,
             seed: self.seed.clone(),
             first_records: self.settings.first_records.clone(),

@@ -30,6 +30,8 @@ pub(super) struct Rules<'a> {
     pub metadata_version: i16,
     /// True if eligible leader replicas are enabled (KIP-966).
     pub elr: bool,
+    /// True if the logs are compared before the last known leader is elected.
+    pub compares_logs: bool,
     /// Effective `min.insync.replicas`, at most the number of replicas.
     pub min_isr: usize,
     /// Returns true if the broker of a replica is active and its log directory is online.
@@ -100,7 +102,7 @@ impl<'a> Target<'a> {
         (record != unchanged).then_some(record)
     }
 
-    /// Completes a reassignment and drops the removed replicas, if all remaining ones are in sync (KIP-455).
+    /// Completes a reassignment and drops the removed replicas, if the new ones are in sync (KIP-455).
     fn complete_reassignment(&mut self) {
         if self.removing.is_empty() && self.adding.is_empty() {
             return;
@@ -108,7 +110,9 @@ impl<'a> Target<'a> {
         let stays = |r: &NodeId| !self.removing.contains(r);
         let isr: Vec<NodeId> = self.isr.iter().copied().filter(stays).collect();
         let replicas: Vec<NodeId> = self.replicas.iter().copied().filter(stays).collect();
-        if isr.is_empty() || replicas.is_empty() || !replicas.iter().all(|r| isr.contains(r)) {
+        // Only a reassignment that lowers the number of replicas waits for the old ones too.
+        let awaited = if self.adding.len() < self.removing.len() { &replicas } else { &self.adding };
+        if isr.is_empty() || !awaited.iter().all(|r| isr.contains(r)) {
             return;
         }
         self.isr = isr;
@@ -184,7 +188,8 @@ impl<'a> Target<'a> {
     /// Returns the last known leader of a partition without ISR and ELR, if its broker is active. If there are other
     /// replicas, [`recovery`](super::recovery) compares their logs first, unless the election may be unclean.
     fn last_known_leader(&self, rules: &Rules<'_>) -> Option<NodeId> {
-        let is_immediate = self.replicas.len() == 1 || self.election == Election::Unclean;
+        let is_immediate =
+            !rules.compares_logs || self.replicas.len() == 1 || self.election == Election::Unclean;
         match *self.before.last_known_elr {
             [last] if is_immediate && rules.elr && self.isr.is_empty() && self.elr.is_empty() => {
                 Some(last).filter(|r| self.replicas.contains(r) && (rules.acceptable)(*r))
@@ -299,6 +304,7 @@ mod tests {
             let rules = Rules {
                 metadata_version: self.version,
                 elr: self.elr,
+                compares_logs: true,
                 min_isr: self.min_isr,
                 acceptable: &|r| self.live.contains(&r.0),
                 default_directory: &|_| DirectoryId::UNASSIGNED,

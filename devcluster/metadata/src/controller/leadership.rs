@@ -71,6 +71,7 @@ impl Controller {
         let rules = Rules {
             metadata_version: self.metadata_version(),
             elr: self.image.elr_enabled(),
+            compares_logs: self.config.compares_logs,
             min_isr: usize::try_from(min_isr).unwrap_or(1).min(before.replicas.len()),
             acceptable: &|id| active(id) && online(id),
             default_directory: &|id| self.default_directory(id),

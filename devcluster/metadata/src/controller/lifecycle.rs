@@ -108,7 +108,7 @@ impl Controller {
             schedule.balance,
             schedule.tokens,
             Some(schedule.unclean),
-            self.recoveries.next_deadline(),
+            self.recoveries.next_deadline().filter(|_| self.config.compares_logs),
         ];
         let session = self.liveness.next_end(&self.image, &self.config.patience);
         periodic.into_iter().flatten().chain(session.map(|(ends, _)| ends)).min()
@@ -127,7 +127,8 @@ impl Controller {
             return Outcome::split(self.fence(broker.id, broker.epoch), ());
         }
         let mut records = Vec::new();
-        if self.recoveries.next_deadline().is_some_and(|due| due <= now) {
+        if self.recoveries.next_deadline().filter(|_| self.config.compares_logs).is_some_and(|due| due <= now)
+        {
             records = self.recover_partitions(now);
         } else if schedule.balance.is_some_and(|due| due <= now) {
             let more;

@@ -22,6 +22,8 @@ pub struct ControllerConfig {
     /// Time without a heartbeat after which a broker is fenced if its connection was closed. `None` ignores closed
     /// connections.
     pub lost_grace: Option<Duration>,
+    /// True to compare the logs of a partition without ISR and ELR. Kafka only waits for its last known leader.
+    pub compares_logs: bool,
     /// Time that is added to the sessions of brokers that are known to work.
     pub patience: BTreeMap<NodeId, Duration>,
     /// Interval between NoOp records (`metadata.max.idle.interval.ms`). `None` disables them.
@@ -54,6 +56,7 @@ impl Default for ControllerConfig {
             cluster_id: String::new(),
             session_timeout: DEFAULT_SESSION_TIMEOUT,
             lost_grace: None,
+            compares_logs: true,
             patience: BTreeMap::new(),
             max_idle: Some(Duration::from_millis(500)),
             quorum: Vec::new(),

@@ -96,3 +96,16 @@ fn all_replicas_are_compared_if_the_last_known_leader_was_cleared() {
     assert_eq!(run(&mut cluster, &logs[..2], 10 * SESSION), None);
     assert_eq!(run(&mut cluster, &logs, MOMENT), Some(2));
 }
+
+#[test]
+fn kafkas_rule_elects_only_the_last_known_leader() {
+    for (is_cleared, leader) in [(false, Some(3)), (true, None)] {
+        let mut cluster = crashed();
+        cluster.controller.config.compares_logs = false;
+        if is_cleared {
+            cluster.append(vec![ClearElrRecord { topic_name: "t".to_owned() }.into()]);
+        }
+        let logs: [(i32, Epochs); 3] = [(1, &[(0, 50)]), (2, &[(0, 50)]), (3, &[(0, 10)])];
+        assert_eq!(run(&mut cluster, &logs, 2 * SESSION), leader);
+    }
+}
