@@ -3482,7 +3482,7 @@ module completions {
     --topic(-t): string       # Select all partitions of this topic; may be repeated
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --preferred               # Elect the preferred leader: the first replica, if it is in sync
-    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
+    --unclean                 # Elect the most complete live replica of offline partitions; records that only others have are lost
     --all                     # Select all partitions that need an election
     --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
@@ -3521,7 +3521,7 @@ module completions {
     --topic(-t): string       # Select all partitions of this topic; may be repeated
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
     --preferred               # Elect the preferred leader: the first replica, if it is in sync
-    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
+    --unclean                 # Elect the most complete live replica of offline partitions; records that only others have are lost
     --all                     # Select all partitions that need an election
     --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
@@ -4661,6 +4661,7 @@ module completions {
 
   # Print a summary of the health of the cluster
   export extern "kr pulse" [
+    --listen: string          # Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
     --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4698,6 +4699,7 @@ module completions {
   export extern "kr doctor" [
     --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity
     --only: string            # Only run these checks
+    --all                     # List every finding, instead of each cause once
     --list                    # List the checks without running them
     --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4722,6 +4724,38 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr explain output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Explain the problems of a partition, topic, group or broker
+  export extern "kr explain" [
+    --output(-o): string@"nu-complete kr explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name?: string             # Partition (orders-0), topic, group or node id [default: the whole cluster]
   ]
 
   def "nu-complete kr watch kinds" [] {
@@ -5133,6 +5167,39 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Ids of the brokers or controllers that would be stopped together
+  ]
+
+  def "nu-complete kr broker demote output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Move the leadership of all partitions off brokers, without copying data
+  export extern "kr broker demote" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker demote output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...brokers: string        # Brokers that should lead nothing: 3, 1-3 or 0,2-4
   ]
 
   # Get, set and compare broker configs
@@ -6280,6 +6347,7 @@ module completions {
     --pause-on-urp            # Pause between waves while other partitions are under-replicated
     --no-wait                 # Exit once the reassignment has started; not possible with throttles or --wave
     --interval: string        # Time between two checks
+    --unsafe                  # Run a plan that is out of date, or that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr reassign run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -6345,6 +6413,7 @@ module completions {
   # Cancel reassignments; partitions return to their previous replicas
   export extern "kr reassign cancel" [
     --all                     # Cancel all running reassignments
+    --stalled                 # Cancel those that add a replica on a broker that is down
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr reassign cancel output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT

@@ -19,6 +19,9 @@ pub trait AnswerSource: Send {
         Ok(self.line(&format!("type {name} to continue"))?.trim() == name)
     }
 
+    /// Learns from a dry run whether the change loses nothing.
+    fn previewed(&mut self, _is_harmless: bool) {}
+
     /// Asks for a line without showing the input.
     fn secret(&mut self, question: &str) -> io::Result<String>;
 

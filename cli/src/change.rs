@@ -1,96 +1,217 @@
 //! Changes to a cluster. A command describes its change as data, and [`review`] gives the verdict of [`kr_ops::review`].
-//! [`make`] then asks for confirmation, permits the operations in the client, writes to the journal, lets the command send
-//! its requests, records the result, and prints the report. [`carry_out`] does the same without printing.
+//! [`send`] then asks for confirmation, writes to the journal, and lets [`kr_ops::send`] make exactly that change.
 //!
 //! ```text
 //! let reviewed = change::review(context, Change::DeleteGroups(groups).into()).await?;
-//! let report = Report::of(rows);             // the planned changes
-//! change::make(context, &reviewed, &args.change, report, async |_, report| {
-//!     report.record(client.delete_groups(&ids).await, |row| row.group.clone());      // the failed ones
-//!     Ok(undo)
-//! })
-//! .await
+//! change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
 //! ```
-//! A command cannot bypass the review: only [`review`] creates a [`Reviewed`], and the client rejects the operations that
-//! no such change has ([`kr_client::safety`]).
+//! Copies of records and changes of a schema registry bring their own sender to [`make`] or [`carry_out`].
 //!
-//! A dry run fails where the real run is known to fail. This module checks the limits of the context, the support of
-//! the requests and the rights on the cluster. Commands check the rights on topics and groups with [`kr_ops::denied`].
+//! A dry run prints the whole verdict, and fails where the real run is known to fail.
 
-use std::collections::BTreeSet;
+use std::pin::Pin;
 
 use jiff::Timestamp;
+use kr_client::Client;
 use kr_client::journal::{ChangeEnd, Outcome};
 use kr_client::safety::Guard;
 use kr_client::undo::UndoData;
-use kr_ops::change::{Change, Intent, Source};
+use kr_ops::change::{Change, Intent};
 use kr_ops::error::Kind;
 use kr_ops::observer::warn_each;
 use kr_ops::report::{Failure, Report};
+pub use kr_ops::review::Reviewed;
 use kr_ops::review::state::State;
 use kr_ops::review::verdict::Warning;
-use kr_ops::review::{Review, Risk, read, wait};
+use kr_ops::review::{Review, Risk, read};
+use kr_ops::send::{SendOptions, Sent, Target};
 use kr_registry::Registry;
 use kr_text::causes::with_causes;
 
 use crate::args::ChangeArgs;
+use crate::cluster_files::passwords;
 use crate::cluster_identity::cluster_identity;
 use crate::confirm::{Question, confirm_for};
 use crate::context::Context;
 use crate::context::open_change::open_journal_entry;
 use crate::error::{CliError, Exit};
 use crate::output::Item;
+use crate::reassignment;
 
 /// Added to errors that leave open whether the cluster made the change.
 const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
 
-/// Change that the review has not refused.
-pub struct Reviewed {
-    intent: Intent,
-    review: Review,
-}
-
-impl Reviewed {
-    /// Returns the identities of its harmful consequences, for a saved plan.
-    pub fn consequences(&self) -> BTreeSet<String> {
-        self.review.consequences()
-    }
-}
+/// Maximum number of effects that a dry run prints at the start of its list, and again at the end. JSON has all.
+const EFFECTS_MAX: usize = 15;
 
 /// Reviews a change and prints its warnings. Fails with exit code 6 if it is refused.
 pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
-    let review = verdict(context, &intent).await?;
-    review.warnings.iter().for_each(|warnings| print_warnings(context, warnings));
-    review.check()?;
-    intent.accepted.iter().try_for_each(|accepted| review.check_accepted(accepted))?;
-    Ok(Reviewed { intent, review })
+    let reviewed = verdict(context, intent).await?;
+    reviewed.review().warnings.iter().for_each(|warnings| print_warnings(context, warnings));
+    reviewed.check().inspect_err(|_| context.review = Some(document(reviewed.review())))?;
+    Ok(reviewed)
 }
 
 /// Prints the harmful consequences of a change that this command only plans.
 pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliError> {
-    for mut warnings in verdict(context, &change.into()).await?.warnings {
-        warnings.retain(|warning| warning.key.is_some());
-        print_warnings(context, &warnings);
-    }
+    let reviewed = verdict(context, Intent { is_unsafe: true, ..change.into() }).await?;
+    print_harm(context, reviewed.review());
     Ok(())
 }
 
-async fn verdict(context: &mut Context, intent: &Intent) -> Result<Review, CliError> {
+async fn verdict(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
     let mut state = State::default();
     if !intent.changes.iter().all(Change::is_of_registry) {
         let client = context.client().await?;
         // The review discards the gaps in what it reads about access, so the earlier ones must be taken first.
         context.collect_incomplete();
-        state = read::state(&client, &intent.changes).await?;
+        state = Box::pin(read::state(&client, &intent.changes)).await?;
     }
-    Ok(kr_ops::review::review(&state, intent))
+    Ok(Reviewed::of(&state, intent))
+}
+
+fn print_harm(context: &mut Context, review: &Review) {
+    for mut warnings in review.warnings.iter().cloned() {
+        warnings.retain(|warning| !warning.is_advice);
+        print_warnings(context, &warnings);
+    }
+}
+
+/// Returns the field `review` of a JSON document.
+fn document(review: &Review) -> serde_json::Value {
+    serde_json::json!({
+        "action": review.action,
+        "risk": review.risk,
+        "needs_yes": review.risk == Risk::Lossy,
+        "effects": review.effects,
+        "warnings": review.warnings.iter().flatten().map(|warning| &warning.text).collect::<Vec<_>>(),
+        "refusals": review.refusals.iter().map(|refusal| &refusal.reason).collect::<Vec<_>>(),
+        "partitions": review.predicted,
+    })
+}
+
+/// Shows in a dry run what the question at a terminal would show.
+fn print_verdict(context: &mut Context, review: &Review) {
+    let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
+    context.note(&format!("would {}{needs}:", review.action));
+    let hidden = EFFECTS_MAX..review.effects.len().saturating_sub(EFFECTS_MAX);
+    for (index, effect) in review.effects.iter().enumerate() {
+        if !hidden.contains(&index) {
+            context.note(&format!("  {effect}"));
+        } else if index == hidden.start {
+            context.note(&format!("  and {} more, which -o json lists", hidden.len()));
+        }
+    }
+    context.io.ask.previewed(review.risk < Risk::Lossy);
+    context.review = Some(document(review));
 }
 
 fn print_warnings(context: &mut Context, warnings: &[Warning]) {
     warn_each(context, warnings.iter().map(|warning| warning.text.clone()));
 }
 
-/// Makes a change and prints the report. If there is nothing to change, because it has no targets or the report
+/// Makes a change, or validates it in a dry run. `fill` derives the items of the report from the answers. The failures
+/// that it leaves are added to the report.
+///
+/// Fails with exit code 6 in the cases that [`carry_out`] names.
+pub async fn send<T>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    report: &mut Report<T>,
+    mut fill: impl FnMut(&mut Report<T>, &mut Sent),
+) -> Result<Sent, CliError> {
+    report.applied = Some(!change.dry_run);
+    let mut sent = start(context, reviewed, change).await?;
+    fill(report, &mut sent);
+    report.failures.extend(sent.failures.drain(..).map(|(_, failure)| failure));
+    if !change.dry_run && sent.steps > 0 {
+        // The data of single waves must not stand in for a change that cannot be undone as a whole.
+        context.open_change.iter_mut().for_each(|entry| entry.so_far = None);
+        record_result(
+            context,
+            reviewed.intent().undoes.as_deref(),
+            Ok(sent.undo.take()),
+            outcome_of(report),
+            &mut report.failures,
+        )?;
+    }
+    Ok(sent)
+}
+
+/// Like [`send`], for a report with the planned changes. Prints those whose `target` has not failed.
+pub async fn send_rows<T: Item>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    mut report: Report<T>,
+    target: impl Fn(&T) -> Target,
+) -> Result<Exit, CliError> {
+    send(context, reviewed, change, &mut report, |report, sent| {
+        report.items.retain(|row| sent.is_made(&target(row)))
+    })
+    .await?;
+    context.show(&report)
+}
+
+/// Confirms and sends a change, and leaves its journal entry open unless it fails. It is boxed, so that it is compiled once.
+fn start<'a>(
+    context: &'a mut Context,
+    reviewed: &'a Reviewed,
+    change: &'a ChangeArgs,
+) -> Pin<Box<dyn Future<Output = Result<Sent, CliError>> + 'a>> {
+    Box::pin(async move {
+        let (review, client) = (reviewed.review(), context.client().await?);
+        if review.targets.is_empty() && review.effects.is_empty() {
+            return Ok(Sent::default());
+        }
+        let Some(PermittedChange { cluster_id }) = check_and_confirm(context, review, change).await? else {
+            return kr_ops::send::validate(&client, &reviewed.intent().changes).await;
+        };
+        context.open_change = open_journal_entry(context, review, cluster_id);
+        send_confirmed(context, &client, reviewed).await
+    })
+}
+
+async fn send_confirmed(
+    context: &mut Context,
+    client: &Client,
+    reviewed: &Reviewed,
+) -> Result<Sent, CliError> {
+    let sent = async {
+        let passwords = passwords::resolve_deferred(reviewed.intent(), &read::caller(client), context)?;
+        let options = SendOptions { moves: reassignment::environment(client, context), passwords };
+        kr_ops::send::send(client, reviewed, &options, context).await
+    };
+    let sent = sent.await;
+    sent.or_else(|error| {
+        record_result(context, None, Err(error), Outcome::Failed, &mut []).map(|()| Sent::default())
+    })
+}
+
+/// Makes the changes of `kr dev up --file` without a question. A cluster that was just created has nothing to lose, so only
+/// the others get warnings and a journal entry.
+pub async fn send_to_dev_cluster(
+    context: &mut Context,
+    client: &Client,
+    intent: Intent,
+    is_new: bool,
+) -> Result<Sent, CliError> {
+    let state = Box::pin(read::state(client, &intent.changes)).await?;
+    let reviewed = Reviewed::of(&state, Intent { is_unsafe: true, ..intent });
+    if !is_new && !reviewed.review().targets.is_empty() {
+        print_harm(context, reviewed.review());
+        context.open_change =
+            open_journal_entry(context, reviewed.review(), cluster_identity(client, &context.environment));
+    }
+    let mut sent = send_confirmed(context, client, &reviewed).await?;
+    let outcome = if sent.failures.is_empty() { Outcome::Done } else { Outcome::Partly };
+    let mut failures: Vec<_> = sent.failures.iter().map(|(_, failure)| failure.clone()).collect();
+    record_result(context, None, Ok(sent.undo.take()), outcome, &mut failures).map(|()| sent)
+}
+
+/// Makes a change with its own sender, and prints the report.
+/// If there is nothing to change, because it has no targets or the report
 /// no items, it only prints the report.
 ///
 /// The arguments and errors are those of [`carry_out`].
@@ -102,25 +223,8 @@ pub async fn make<T: Item>(
     send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
 ) -> Result<Exit, CliError> {
     report.applied = Some(!change.dry_run);
-    if !reviewed.review.targets.is_empty() && !report.items.is_empty() {
+    if !reviewed.review().targets.is_empty() && !report.items.is_empty() {
         carry_out(context, reviewed, change, &mut report, send).await?;
-    }
-    context.show(&report)
-}
-
-/// Like [`make`], for requests that the cluster can validate without a change. In a dry run, it calls `send` with true
-/// to do only that.
-pub async fn make_or_validate<T: Item>(
-    context: &mut Context,
-    reviewed: &Reviewed,
-    change: &ChangeArgs,
-    mut report: Report<T>,
-    send: impl AsyncFn(&mut Report<T>, bool) -> Result<Option<UndoData>, CliError>,
-) -> Result<Exit, CliError> {
-    report.applied = Some(!change.dry_run);
-    if !carry_out(context, reviewed, change, &mut report, async |_, report| send(report, false).await).await?
-    {
-        send(&mut report, true).await?;
     }
     context.show(&report)
 }
@@ -140,31 +244,20 @@ pub async fn carry_out<T>(
     report: &mut Report<T>,
     send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
 ) -> Result<bool, CliError> {
-    undo_change(context, reviewed, change, None, report, send).await
-}
-
-/// Like [`carry_out`], for a change that undoes another one. The journal records this.
-pub async fn undo_change<T>(
-    context: &mut Context,
-    reviewed: &Reviewed,
-    change: &ChangeArgs,
-    undone: Option<&str>,
-    report: &mut Report<T>,
-    send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
-) -> Result<bool, CliError> {
-    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, &reviewed.review, change).await?
+    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed.review(), change).await?
     else {
         return Ok(false);
     };
-    // `kr apply` and `kr undo` wait between their steps themselves.
-    if let (Source::Command, [step]) = (reviewed.intent.source, reviewed.intent.changes.as_slice())
-        && !step.is_of_registry()
-    {
-        wait::until_ready(&context.client().await?, step, context).await?;
-    }
-    context.open_change = open_journal_entry(context, &reviewed.review, cluster_id);
+    context.open_change = open_journal_entry(context, reviewed.review(), cluster_id);
     let sent = send(context, report).await;
-    record_result(context, undone, sent, outcome_of(report), &mut report.failures).map(|()| true)
+    record_result(
+        context,
+        reviewed.intent().undoes.as_deref(),
+        sent,
+        outcome_of(report),
+        &mut report.failures,
+    )
+    .map(|()| true)
 }
 
 /// Closes the journal entry of a change, and marks failures with an unknown outcome. It is not generic, so that it is
@@ -206,26 +299,6 @@ fn record_result(
     sent.map(drop).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
 }
 
-/// Makes a change that consists of one request for one target, which `row` describes.
-///
-/// Returns the same errors as [`make`].
-pub async fn make_one<T: Item>(
-    context: &mut Context,
-    reviewed: &Reviewed,
-    change: &ChangeArgs,
-    row: T,
-    target: impl Into<String>,
-    send: impl Future<Output = Result<(), kr_client::Error>>,
-) -> Result<Exit, CliError> {
-    make(context, reviewed, change, Report::of(vec![row]), async |_, report| {
-        if let Err(error) = send.await {
-            report.fail(target, &error, |_| true);
-        }
-        Ok(None)
-    })
-    .await
-}
-
 /// Change that was permitted.
 struct PermittedChange {
     cluster_id: Option<String>,
@@ -257,6 +330,7 @@ async fn check_and_confirm(
     let cluster_id = client.as_ref().and_then(|client| client.view().cluster_id.clone());
     check_limits(context, review, cluster_id.as_deref())?;
     if change.dry_run {
+        print_verdict(context, review);
         guards().for_each(Guard::begin_dry_run);
         if let Some(client) = &client {
             client.check_operations(&review.operations).await?;

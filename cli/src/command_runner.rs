@@ -95,8 +95,8 @@ impl CommandRunner {
             measure: dialog,
         };
         let code = self.carry_out(words, io);
-        let wanted = wanted.lock().unwrap_or_else(PoisonError::into_inner).take();
-        CommandResult { code, output: stdout.text(), said: stderr.text(), wanted }
+        let asked = wanted.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        CommandResult { code, output: stdout.text(), said: stderr.text(), ..asked }
     }
 
     fn carry_out(&self, words: &[String], io: Io) -> u8 {
@@ -134,7 +134,7 @@ fn dialog() -> Option<Screen> {
     Some(Screen { rows, columns: columns.saturating_sub(8).clamp(40, 116) })
 }
 
-type RequestedConfirmation = Arc<Mutex<Option<String>>>;
+type RequestedConfirmation = Arc<Mutex<CommandResult>>;
 
 /// Answers with the confirmation that the user gave in the terminal UI.
 struct GivenConfirmation {
@@ -154,9 +154,13 @@ impl AnswerSource for GivenConfirmation {
     fn confirm_name(&mut self, name: &str) -> io::Result<bool> {
         let is_confirmed = self.typed.trim() == name;
         if !is_confirmed {
-            *self.wanted.lock().unwrap_or_else(PoisonError::into_inner) = Some(name.to_owned());
+            self.wanted.lock().unwrap_or_else(PoisonError::into_inner).wanted = Some(name.to_owned());
         }
         Ok(is_confirmed)
+    }
+
+    fn previewed(&mut self, is_harmless: bool) {
+        self.wanted.lock().unwrap_or_else(PoisonError::into_inner).is_harmless = is_harmless;
     }
 
     fn secret(&mut self, _: &str) -> io::Result<String> {

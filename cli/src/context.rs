@@ -80,6 +80,8 @@ pub struct Context {
     quota_warning: kr_client::tap::Tap,
     /// Gaps in the data of the command that has ended, for the document of its failure.
     pub(crate) last_incomplete: Vec<Incomplete>,
+    /// Verdict of a dry run or a refusal, for the JSON document.
+    pub(crate) review: Option<serde_json::Value>,
     /// Messages of the previous poll, which are not printed again.
     previous_messages: BTreeSet<String>,
     /// Messages of the current poll; `None` if the command does not poll.
@@ -124,6 +126,7 @@ impl Context {
             step_progress: None,
             unknown: Vec::new(),
             last_incomplete: Vec::new(),
+            review: None,
             previous_messages: BTreeSet::new(),
             current_messages: None,
             client: None,
@@ -368,7 +371,14 @@ impl Context {
             report.failures.iter().map(|failure| self.shown_failure(failure)).collect();
         let target = self.hint_target();
         let items = TargetedItems { items: report.items, target: &target };
-        let report = AnyReport { items: &items, failures: &failures, incomplete: &incomplete, ..report };
+        let review = self.review.take();
+        let report = AnyReport {
+            review: review.as_ref(),
+            items: &items,
+            failures: &failures,
+            incomplete: &incomplete,
+            ..report
+        };
         let destination = Destination {
             context: self.config.context_name(),
             coloured: self.is_coloured(),

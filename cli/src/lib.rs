@@ -178,6 +178,7 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
             context.config.context_name(),
             &context.shown_failure(&Failure::of_command(error)),
             &context.last_incomplete,
+            context.review.as_ref(),
         )
     {
         // There is nowhere left to report a failure of this stream.

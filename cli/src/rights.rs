@@ -58,7 +58,13 @@ const OF_COMMANDS: &[(&[&str], &[&str])] = &[
     (&["txn terminate"], &[WRITE_TRANSACTION]),
     (&["acl add", "acl remove", "user set", "user delete", "quorum add", "quorum remove"], &[ALTER_CLUSTER]),
     (
-        &["broker unregister", "controller unregister", "feature upgrade", "feature downgrade"],
+        &[
+            "broker demote",
+            "broker unregister",
+            "controller unregister",
+            "feature upgrade",
+            "feature downgrade",
+        ],
         &[ALTER_CLUSTER],
     ),
     (

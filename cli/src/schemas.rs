@@ -72,6 +72,7 @@ impl PublishedItem {
                     "description": "For changes: true if the change was made, false with --dry-run.",
                     "type": "boolean",
                 },
+                "review": { "description": "Verdict of a dry run or a refused change.", "type": "object" },
                 "items": { "type": "array", "items": item },
                 "errors": {
                     "description": "Targets that failed.",

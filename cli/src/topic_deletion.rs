@@ -2,9 +2,8 @@
 
 use kr_client::cluster_view::Topic;
 use kr_ops::change::Change;
-use kr_ops::denied;
 use kr_ops::report::{Failure, Report};
-use kr_ops::topic::deletion::{definitions, only_deleted};
+use kr_ops::send::Target;
 use kr_ops::topic::lookup::is_unknown;
 use kr_ops::topic::usage::{TopicUsage, usage_of_topics};
 use kr_text::local_time::show_time;
@@ -105,17 +104,7 @@ pub async fn run(args: &TopicDeletion, context: &mut Context) -> Result<Exit, Cl
         change::review(context, Change::DeleteTopics(topics.iter().map(with_usage).collect()).into()).await?;
     let row = |topic: &Topic| TopicDeleteRow::of(topic, found.remove(&topic.name).unwrap_or_default());
     report.items = topics.iter().map(row).collect();
-    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    if args.change.dry_run {
-        report.record(denied::topic_deletions(&client, &names).await, |row| row.name.clone());
-    }
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let undo = definitions(&client, &topics).await;
-        report.record(client.delete_topics(&names).await?, |row| row.name.clone());
-        let deleted = report.items.iter().map(|row| row.name.as_str()).collect();
-        Ok(undo.map(|undo| only_deleted(undo, &deleted)))
-    })
-    .await
+    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Topic(row.name.clone())).await
 }
 
 /// Returns the selected topics that exist. Failures of the others are added to the list.

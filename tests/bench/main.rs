@@ -158,7 +158,7 @@ async fn connect(bootstrap: &str, request_timeout: Duration) -> Result<Client, S
         connect_timeout: Duration::from_secs(1),
         retry_backoff: Duration::from_millis(5),
         retry_backoff_max: Duration::from_millis(50),
-        ..kr_client::Options::default()
+        ..kr_client::Options::unguarded()
     };
     options.set_bootstrap(&[bootstrap]).map_err(|error| error.to_string())?;
     Client::connect(options).await.map_err(|error| error.to_string())

@@ -65,7 +65,7 @@ async fn connect(bootstrap: &str) -> Result<Client, String> {
         client_id: "kr-bench".to_owned(),
         retry_backoff: RETRY_DELAY,
         retry_backoff_max: 5 * RETRY_DELAY,
-        ..kr_client::Options::default()
+        ..kr_client::Options::unguarded()
     };
     options.set_bootstrap(&[bootstrap]).map_err(|error| error.to_string())?;
     loop {

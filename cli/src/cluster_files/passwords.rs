@@ -1,9 +1,13 @@
 //! Resolves the passwords of the users whose credentials a plan sets. Other references are never resolved.
 
 use kr_client::options::Secret;
-use kr_ops::apply::passwords::PasswordSource;
+use kr_ops::change::{Change, Intent, NewCredential, Password};
 use kr_ops::error::Kind;
 use kr_ops::manifest::password_variable;
+use kr_ops::passwords::PasswordSource;
+use kr_ops::passwords::Passwords;
+use kr_ops::review::check_password;
+use kr_ops::review::state::Caller;
 
 use crate::config::SecretResolver;
 use crate::config::secrets::SecretReference;
@@ -18,6 +22,28 @@ fn reference(source: &PasswordSource, user: &str) -> SecretReference {
 /// Returns true if resolving the password neither runs a program nor asks, so that a dry run may do it.
 pub fn is_passive(source: &PasswordSource, user: &str) -> bool {
     matches!(reference(source, user), SecretReference::Variable(_) | SecretReference::File { .. })
+}
+
+/// Resolves the passwords that run a program or ask. A file can name any command, so this follows the confirmation.
+pub fn resolve_deferred(
+    intent: &Intent,
+    caller: &Caller,
+    context: &mut Context,
+) -> Result<Passwords, CliError> {
+    let mut passwords = Passwords::new();
+    for change in &intent.changes {
+        let Change::SetCredentials(credentials) = change else { continue };
+        for NewCredential { user, mechanism, password, .. } in credentials {
+            let Password::Deferred(source) = password else { continue };
+            if !passwords.contains_key(user) {
+                passwords.insert(user.clone(), resolve(source, user, context)?);
+            }
+            if !intent.is_unsafe {
+                check_password(caller, user, *mechanism, &passwords[user])?;
+            }
+        }
+    }
+    Ok(passwords)
 }
 
 /// Returns the password of a user.

@@ -111,6 +111,7 @@ pub(crate) struct AnyReport<'a> {
     pub(crate) failures: &'a [Failure],
     /// For a change: true if it was made, false for a dry run (`--dry-run`). `None` for other commands.
     pub(crate) applied: Option<bool>,
+    pub(crate) review: Option<&'a serde_json::Value>,
     /// Data that may be missing in the items.
     pub(crate) incomplete: &'a [Incomplete],
     /// Totals, as [`Item::summary_schema`] describes them.
@@ -125,6 +126,7 @@ impl<'a> AnyReport<'a> {
             items: &report.items,
             failures: &report.failures,
             applied: report.applied,
+            review: None,
             incomplete: &[],
             summary: None,
         }

@@ -1,5 +1,5 @@
-//! The JSON document: `{"kind", "context", "applied"?, "items", "summary"?, "errors", "incomplete"?}`. Within a version,
-//! fields are only added.
+//! The JSON document: `{"kind", "context", "applied"?, "items", "summary"?, "review"?, "errors", "incomplete"?}`.
+//! Within a version, fields are only added.
 //!
 //! Numbers are not formatted, unknown values are null, and characters that could manipulate a terminal are written as
 //! `\u` escapes: parsers see the same document, and it is safe to display.
@@ -22,6 +22,8 @@ struct Envelope<'a, T: Serialize> {
     items: T,
     #[serde(skip_serializing_if = "Option::is_none")]
     summary: Option<&'a serde_json::Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    review: Option<&'a serde_json::Value>,
     errors: &'a [Failure],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     incomplete: &'a [Incomplete],
@@ -52,6 +54,7 @@ fn envelope<'a, T: Serialize>(report: &AnyReport<'a>, items: T, context: Option<
         applied: report.applied,
         items,
         summary: report.summary,
+        review: report.review,
         errors: report.failures,
         incomplete: report.incomplete,
     }
@@ -63,6 +66,7 @@ pub fn failed(
     context: Option<&str>,
     failure: &Failure,
     incomplete: &[Incomplete],
+    review: Option<&serde_json::Value>,
 ) -> serde_json::Result<Vec<u8>> {
     let errors = std::slice::from_ref(failure);
     pretty(&Envelope::<[(); 0]> {
@@ -71,6 +75,7 @@ pub fn failed(
         applied: None,
         items: [],
         summary: None,
+        review,
         errors,
         incomplete,
     })

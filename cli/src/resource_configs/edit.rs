@@ -6,6 +6,7 @@ use kr_ops::config::edit::{self, Edits};
 use kr_ops::config::entity::name_of;
 use kr_ops::config::key_change::{KeyChange, TargetName};
 use kr_ops::report::{Failure, Report};
+use kr_ops::send::Target;
 
 use crate::args::ChangeArgs;
 use crate::change;
@@ -48,18 +49,14 @@ async fn change_configs(
     edit::require_incremental(&client).await?;
     let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
     edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
-    let pending = edit::to_send(&report.items);
-    if pending.is_empty() {
-        return Ok(report);
-    }
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
     let reviewed = change::review(context, Change::SetConfigs(changing, name).into()).await?;
-    let is_made = change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
-        edit::send(&client, &pending, name, report, context).await.map(|()| None)
+    let sent = change::send(context, &reviewed, change, &mut report, |report, sent| {
+        report.items.retain(|row| sent.is_made(&Target::Configs(row.target.clone())))
     })
     .await?;
-    if !is_made {
-        edit::validate(&client, &pending, name, &mut report).await?;
+    if !change.dry_run && sent.steps > 0 {
+        edit::read_back(&client, &mut report, context).await;
     }
     Ok(report)
 }

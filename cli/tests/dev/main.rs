@@ -15,6 +15,7 @@ mod interchange;
 mod kafka_scripts;
 mod nodes;
 mod partial_rights;
+mod procedures;
 mod produce;
 mod random_plans;
 mod recovery;

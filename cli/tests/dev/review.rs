@@ -141,7 +141,7 @@ fn stopped_writes() -> Vec<Harm> {
 fn lost_records() -> Vec<Harm> {
     vec![
         Harm {
-            says: "1 partition would have a single replica",
+            says: "topic pair: topic with one replica",
             verdict: Verdict::NeedsYes,
             command: "topic set-rf pair 1",
             file: "scope: {topics: pair}\ntopics: [{name: pair, replication_factor: 1}]",

@@ -55,12 +55,18 @@ fn mistyped_group_gets_a_suggestion_even_with_quotes_in_its_name() {
 fn reset_dry_run_shows_each_partition_and_sends_no_write() {
     let cluster = cluster();
     let args = ["group", "reset", "billing", "--topic", "orders", "--to", "earliest", "--dry-run", "--utc"];
-    insta::assert_snapshot!(kr_on(&cluster, &args).page(), @"
+    insta::assert_snapshot!(kr_on(&cluster, &args).page(), @r#"
     [exit 0]
     GROUP    TOPIC   PARTITION  CURRENT  NEW  READ AGAIN  SKIPPED  TIME BEFORE                TIME AFTER                 NOTE
     billing  orders          0        1    0           1        0  2023-11-14 22:13:20+00:00  2023-11-14 22:13:20+00:00  would be set
     billing  orders          1        2    0           2        0  2023-11-14 22:13:20+00:00  2023-11-14 22:13:20+00:00  would be set
-    ");
+    [stderr]
+    would reset the offsets of group "billing" in 2 partitions, after a confirmation or with --yes:
+      group billing is Empty
+      billing orders-0: 1 -> 0, reads 1 record again, continues at 2023-11-14 22:13:20+00:00
+      billing orders-1: 2 -> 0, reads 2 records again, continues at 2023-11-14 22:13:20+00:00
+      in total, reads 3 records again and skips 0
+    "#);
     assert_eq!(writes(&cluster), 0);
     let document = json(&kr_on(&cluster, &[&args[..], &["-o", "json"]].concat()));
     assert_eq!((&document["applied"], &document["items"][0]["new"]), (&Value::Bool(false), &0.into()));

@@ -29,12 +29,16 @@ fn preferred_leaders_are_elected_if_necessary() {
     let elect = |more: &[&str]| {
         kr_on(&cluster, &[&["partition", "leaders", "elect", "--preferred", "--all"], more].concat())
     };
-    insta::assert_snapshot!(elect(&["--dry-run"]).page(), @"
+    insta::assert_snapshot!(elect(&["--dry-run"]).page(), @r#"
     [exit 0]
     TOPIC   PARTITION  LEADER BEFORE  LEADER  OUTCOME
     orders          0              2       1  would be elected
     orders          1              2       1  would be elected
-    ");
+    [stderr]
+    would elect preferred leaders of 2 partitions:
+      orders-0: leader 2 -> 1
+      orders-1: leader 2 -> 1
+    "#);
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&[]);
     assert_eq!(ran.code, 0, "{}", ran.page());

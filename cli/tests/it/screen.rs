@@ -270,9 +270,16 @@ async fn topic_is_created_grown_and_configured_through_forms() {
         screen.press(key);
         screen.write(text);
         screen.press("enter");
-        screen.shows("type events to confirm").await;
-        screen.write("events");
-        screen.press("enter");
+        // Only a change that loses something needs the name.
+        if text.contains("retention") {
+            screen.shows("older records will be deleted").await;
+            screen.shows("type events to confirm").await;
+            screen.write("events");
+            screen.press("enter");
+        } else {
+            screen.shows("y sends it").await;
+            screen.press("y");
+        }
         screen.shows(" Done ").await;
         screen.press("esc");
         screen.shows(result).await;

@@ -46,7 +46,7 @@ fn topic_names_are_literal_and_regex_matches_whole_names() {
     let ran = kr_on(&cluster, &["topic", "delete", ".*", "--regex", "--dry-run", "-o", "name"]);
     assert_eq!(ran.stdout, "orders\norders-dlq\npay.ments\n");
     assert_eq!(
-        ran.stderr,
+        ran.stderr.split("would delete").next().unwrap(),
         "matched 3 topics: orders, orders-dlq, pay.ments\nwarning: deletes topic \"orders\" with at most 3 records\n"
     );
     assert_eq!(writes(&cluster), 0);
@@ -121,6 +121,7 @@ fn config_set_changes_single_keys_and_verifies_them() {
     orders  cleanup.policy  delete (default)  delete,compact  changed
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
+    warning: cleanup.policy of topic "orders": new records without a key will be rejected
     "#);
     insta::assert_snapshot!(change(&["subtract", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
@@ -158,6 +159,8 @@ fn config_that_deletes_records_requires_yes() {
     orders  retention.ms  100 (default)  5    would be changed
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted (3 at present)
+    would change 1 config of orders, after a confirmation or with --yes:
+      orders: retention.ms: 100 (default) -> 5
     "#);
     assert!(cluster.state().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
@@ -193,17 +196,17 @@ fn set_rf_drops_dead_replicas_first() {
         partition.leader = 1;
     }
     drop(state);
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2"]).page(), @"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2"]).page(), @r#"
     [exit 0]
     TOPIC   PARTITION  FROM   TO   TO COPY  OUTCOME
     orders          0  9,1,2  1,2        -  started
     orders          1  9,1,2  1,2        -  started
     [stderr]
-    warning: 2 partitions would have only as many replicas as min.insync.replicas: writes with acks=all stop if one broker fails
-    ");
+    warning: afterwards, topic orders: replication factor equals min.insync.replicas (replication factor 2, min.insync.replicas 2; check P07)
+    "#);
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
     assert_eq!(ran.code, 0);
-    assert!(ran.stderr.contains("1 replica, fewer than min.insync.replicas=2"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("fewer replicas than min.insync.replicas"), "{}", ran.stderr);
     assert_eq!(cluster.state().partition("orders", 0).replicas, [1, 2]);
 }
 
@@ -243,12 +246,15 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
 fn trim_deletes_only_the_displayed_records() {
     let cluster = cluster();
     let trim = |args: &[&str]| kr_on(&cluster, &[&["topic", "trim", "orders"], args].concat());
-    insta::assert_snapshot!(trim(&["--to", "end", "--dry-run"]).page(), @"
+    insta::assert_snapshot!(trim(&["--to", "end", "--dry-run"]).page(), @r#"
     [exit 0]
     TOPIC   PARTITION  START BEFORE  START  END  RECORDS  OUTCOME
     orders          0             0      3    3        3  would be deleted
     orders          1             0      0    0        0  unchanged
-    ");
+    [stderr]
+    would delete up to 3 records of 1 partition, after a confirmation or with --yes:
+      orders-0: deletes 3 of 3 records, from 0 to 3
+    "#);
     assert_eq!(trim(&["--to", "2", "-p", "0"]).code, 6);
     assert_eq!(writes(&cluster), 0);
     let ran = trim(&["--to", "2", "-p", "0", "--yes", "-o", "json"]);

@@ -213,8 +213,22 @@ fn create_dry_run_is_validated_by_the_cluster() {
           "existed": false
         }
       ],
+      "review": {
+        "action": "create 1 topic",
+        "risk": "routine",
+        "needs_yes": false,
+        "effects": [
+          "creates new: 4 partitions, the default number of replicas"
+        ],
+        "warnings": [],
+        "refusals": [],
+        "partitions": []
+      },
       "errors": []
     }
+    [stderr]
+    would create 1 topic:
+      creates new: 4 partitions, the default number of replicas
     "#);
     assert!(!cluster.state().topics.contains_key("new"));
 }
@@ -235,7 +249,7 @@ fn delete_without_a_terminal_requires_yes() {
 #[test]
 fn delete_dry_run_shows_the_topics_and_sends_no_write() {
     let cluster = cluster();
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "delete", "orders", "--dry-run", "--columns", DELETED]).page(), @r#"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "delete", "orders", "--dry-run", "-q", "--columns", DELETED]).page(), @r#"
     [exit 0]
     NAME    PARTITIONS  RECORDS  GROUPS  PRODUCERS  OUTCOME
     orders           3        2       0          0  would be deleted

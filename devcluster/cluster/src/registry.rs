@@ -69,7 +69,7 @@ pub(crate) fn start(
         let state = state.borrow();
         let brokers = state.nodes.iter().filter(|node| node.roles.is_broker());
         let bootstrap = brokers.map(|node| Address { host: "127.0.0.1".to_owned(), port: node.broker_port });
-        Options { bootstrap: bootstrap.collect(), node_login: node_login.clone(), ..Options::default() }
+        Options { bootstrap: bootstrap.collect(), node_login: node_login.clone(), ..Options::unguarded() }
     };
     // The files are read for each connection, so that `kr dev renew` applies.
     let tls = listener.tls.clone().map(|tls| Box::new(move || kr_server::tls_config(&tls)) as TlsLoader);

@@ -5,7 +5,7 @@
 //! the caller does, and then records the confirmation with [`Guard::consent`].
 //! The client of the schema registry checks its requests with the same guard.
 //!
-//! By default, everything is allowed. Requests that only read or validate (`validate_only`) are always allowed.
+//! By default, no change is allowed. Requests that only read or validate (`validate_only`) are always allowed.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -100,6 +100,9 @@ operations! {
 }
 
 impl Operation {
+    /// Request of nodes, or of an API that is not classified yet. Nobody can consent to it.
+    const OTHER: Self = Self("other.request");
+
     /// Returns the name, such as `topic.delete`.
     pub fn name(self) -> &'static str {
         self.0
@@ -144,8 +147,8 @@ pub enum Refusal {
 pub struct Guard {
     /// True to block all changes.
     pub read_only: bool,
-    /// True to allow only confirmed operations.
-    pub needs_consent: bool,
+    /// True to allow operations without consent.
+    is_open: bool,
     state: Mutex<GuardState>,
 }
 
@@ -158,12 +161,12 @@ struct GuardState {
 impl Guard {
     /// Creates a guard that allows everything, for tools without a user to ask.
     pub fn open() -> Self {
-        Self::default()
+        Self { is_open: true, ..Self::default() }
     }
 
     /// Creates a guard that allows only confirmed operations, or none if `read_only` is true.
     pub fn strict(read_only: bool) -> Self {
-        Self { read_only, needs_consent: true, state: Mutex::default() }
+        Self { read_only, ..Self::default() }
     }
 
     /// Records that the user has confirmed an operation. Applies until the client is dropped.
@@ -184,7 +187,7 @@ impl Guard {
         let state = self.state();
         if state.is_dry_run {
             Err(Refusal::DryRun(operation))
-        } else if self.needs_consent && !state.consents.contains(&operation) {
+        } else if !self.is_open && !state.consents.contains(&operation) {
             Err(Refusal::NoConsent(operation))
         } else {
             Ok(())
@@ -202,6 +205,41 @@ impl Guard {
     }
 }
 
+/// APIs that only read. One that is neither here nor has an operation passes only an open guard.
+const READS: &[ApiKey] = &[
+    ApiKey::Fetch,
+    ApiKey::ListOffsets,
+    ApiKey::Metadata,
+    ApiKey::OffsetFetch,
+    ApiKey::FindCoordinator,
+    ApiKey::DescribeGroups,
+    ApiKey::ListGroups,
+    ApiKey::SaslHandshake,
+    ApiKey::ApiVersions,
+    ApiKey::OffsetForLeaderEpoch,
+    ApiKey::DescribeAcls,
+    ApiKey::DescribeConfigs,
+    ApiKey::DescribeLogDirs,
+    ApiKey::SaslAuthenticate,
+    ApiKey::DescribeDelegationToken,
+    ApiKey::ListPartitionReassignments,
+    ApiKey::DescribeClientQuotas,
+    ApiKey::DescribeUserScramCredentials,
+    ApiKey::DescribeQuorum,
+    ApiKey::FetchSnapshot,
+    ApiKey::DescribeCluster,
+    ApiKey::DescribeProducers,
+    ApiKey::DescribeTransactions,
+    ApiKey::ListTransactions,
+    ApiKey::ConsumerGroupDescribe,
+    ApiKey::ListConfigResources,
+    ApiKey::DescribeTopicPartitions,
+    ApiKey::ShareGroupDescribe,
+    ApiKey::ReadShareGroupStateSummary,
+    ApiKey::StreamsGroupDescribe,
+    ApiKey::DescribeShareGroupOffsets,
+];
+
 /// Returns the operation for a `ConfigResource.Type`.
 fn config_operation(resource_type: i8) -> Operation {
     match resource_type {
@@ -216,7 +254,7 @@ fn config_operation(resource_type: i8) -> Operation {
 
 /// Returns the operations that an encoded request performs; empty if it only reads or validates.
 pub fn operations_of(key: i16, version: i16, body: &Bytes) -> Vec<Operation> {
-    let Ok(api) = ApiKey::try_from(key) else { return Vec::new() };
+    let Ok(api) = ApiKey::try_from(key) else { return vec![Operation::OTHER] };
     let one = |operation| vec![operation];
     let unless_validating = |operation| match message::decode_request(key, version, body.clone()) {
         Ok(request) => operations_by_content(&request, operation),
@@ -263,7 +301,8 @@ pub fn operations_of(key: i16, version: i16, body: &Bytes) -> Vec<Operation> {
         ApiKey::CreateDelegationToken | ApiKey::RenewDelegationToken | ApiKey::ExpireDelegationToken => {
             one(Operation::TOKEN)
         }
-        _ => Vec::new(),
+        _ if READS.contains(&api) => Vec::new(),
+        _ => one(Operation::OTHER),
     }
 }
 
@@ -375,5 +414,12 @@ mod tests {
     fn names_are_unique() {
         let names: BTreeSet<&str> = Operation::ALL.iter().map(|operation| operation.name()).collect();
         assert_eq!(names.len(), Operation::ALL.len());
+    }
+
+    #[test]
+    fn default_guard_admits_only_requests_that_are_known_to_read() {
+        let admits = |key| Guard::default().admit(&operations_of(key, 0, &Bytes::new())).is_ok();
+        let keys = [ApiKey::Metadata as i16, ApiKey::DeleteTopics as i16, ApiKey::AlterPartition as i16, 999];
+        assert_eq!(keys.map(admits), [true, false, false, false]);
     }
 }

@@ -1,21 +1,27 @@
 //! Changes to a cluster as data. Single commands, `kr apply`, `kr undo` and `kr tui` differ only in how they arrive at an
-//! [`Intent`]. Its risk, warnings and refusals come from [`crate::review`].
+//! [`Intent`]. Its risk, warnings and refusals come from [`crate::review`], and [`crate::send`] sends it.
 //!
 //! The types have no behaviour. A [`Change`] is one step, with all the objects that are sent together.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{Acl, Election, NewTopic, OpenTransaction, Reassignment, TopicPartition, UpgradeType};
+use kr_client::Address;
+use kr_client::admin::{
+    Acl, CommittedOffset, Election, GroupType, MemberName, NewOffset, NewTopic, OpenTransaction, Principal,
+    Reassignment, TopicPartition, UpgradeType,
+};
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
 use kr_client::undo::QuotaBefore;
 use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{DirectoryId, NodeId};
 
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
-use crate::reassign::plan::Move;
+use crate::passwords::PasswordSource;
+use crate::reassign::execution::ExecutionOptions;
+use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::topic::usage::TopicUsage;
 
 /// Changes that a user wants to make.
@@ -35,6 +41,8 @@ pub struct Intent {
     pub accepted: Option<BTreeSet<String>>,
     /// True if the user overrides the refusals with `--unsafe`.
     pub is_unsafe: bool,
+    /// Id of the journal entry that the changes undo.
+    pub undoes: Option<String>,
 }
 
 impl From<Change> for Intent {
@@ -73,7 +81,7 @@ pub enum Change {
     /// Moves replicas between the log directories of their brokers.
     MoveDirectories(Vec<DirectoryMove>),
     /// Elects leaders.
-    ElectLeaders(Election, Vec<NewLeader>),
+    ElectLeaders(Election, Vec<TopicPartition>),
     /// Adds ACLs.
     AddAcls(Vec<Acl>),
     /// Removes ACLs.
@@ -85,11 +93,11 @@ pub enum Change {
     /// Sets or removes quotas.
     SetQuotas(Vec<QuotaBefore>),
     /// Creates a delegation token for an owner, or for the current user.
-    CreateToken(Option<String>),
-    /// Renews delegation tokens, each with its id if that is known.
-    RenewTokens(Vec<Option<String>>),
-    /// Expires delegation tokens, each with its id if that is known.
-    ExpireTokens(Vec<Option<String>>),
+    CreateToken { owner: Option<Principal>, renewers: Vec<Principal>, lifetime_ms: Option<i64> },
+    /// Renews delegation tokens for a number of milliseconds, or for the default.
+    RenewTokens(Vec<Token>, Option<i64>),
+    /// Expires delegation tokens after a number of milliseconds, or at once.
+    ExpireTokens(Vec<Token>, Option<i64>),
     /// Creates groups by committing their first offsets.
     CreateGroups(Vec<GroupOffsets>),
     /// Sets or deletes committed offsets of groups.
@@ -99,7 +107,7 @@ pub enum Change {
     /// Copies records into topics, with the committed offsets of groups.
     CopyRecords(RecordCopy),
     /// Removes members from a group, which keeps `remaining` others.
-    RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize },
+    RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize, reason: String },
     /// Sends records again, and stores the progress in a group.
     ResendRecords(Resend),
     /// Aborts transactions with markers in their partitions.
@@ -109,9 +117,9 @@ pub enum Change {
     /// Changes the levels of features.
     SetFeatures(UpgradeType, Vec<FeatureLevel>),
     /// Adds a voter to a quorum that has the tolerance `before`.
-    AddVoter { id: NodeId, directory: String, endpoints: Vec<String>, before: FaultTolerance },
+    AddVoter { id: NodeId, directory: DirectoryId, endpoints: Vec<(String, Address)>, before: FaultTolerance },
     /// Removes a voter from a quorum that then has the tolerance `after`.
-    RemoveVoter { id: NodeId, is_leader: bool, after: FaultTolerance },
+    RemoveVoter { id: NodeId, directory: DirectoryId, is_leader: bool, after: FaultTolerance },
     /// Removes the registration of a broker.
     UnregisterBroker(NodeId),
     /// Removes the registration of a controller.
@@ -135,6 +143,8 @@ pub struct PartitionIncrease {
     pub after: usize,
     /// True if the step waits until the topic no longer moves.
     pub follows_moves: bool,
+    /// Brokers of the new partitions; empty if the controller chooses.
+    pub assignments: Vec<Vec<NodeId>>,
 }
 
 /// New log start offset of a partition.
@@ -155,12 +165,20 @@ pub struct Trim {
 pub struct ReplicaMoves {
     /// New replicas of each partition.
     pub moves: Vec<Move>,
-    /// Maximum rate per broker in bytes per second.
-    pub throttle: Option<u64>,
-    /// True if replicas also move between log directories.
-    pub moves_directories: bool,
-    /// True if the moves between log directories are throttled.
-    pub throttles_directories: bool,
+    /// Throttles and waves.
+    pub how: ExecutionOptions,
+    /// Entries of the plan file, if the moves come from one.
+    pub requested: BTreeMap<TopicPartition, RequestedReplicas>,
+    /// Topics that an earlier step grows, each with its old number of partitions and its new replication factor. The
+    /// controller places their new, empty partitions, so those moves are planned only when the step is sent.
+    pub grown: BTreeMap<String, (i32, usize)>,
+}
+
+impl From<Vec<Move>> for Change {
+    /// Creates the step that only starts these moves.
+    fn from(moves: Vec<Move>) -> Self {
+        Self::MoveReplicas(ReplicaMoves { moves, ..ReplicaMoves::default() })
+    }
 }
 
 /// Move of a replica to another log directory.
@@ -168,21 +186,25 @@ pub struct ReplicaMoves {
 pub struct DirectoryMove {
     /// Partition, broker and new directory, as on the command line.
     pub name: String,
+    /// Partition.
+    pub partition: TopicPartition,
+    /// Broker of the replica.
+    pub broker: NodeId,
+    /// New directory.
+    pub to: String,
     /// Current directory.
     pub from: String,
     /// Size of the replica.
     pub bytes: u64,
 }
 
-/// Expected result of an election.
+/// Delegation token.
 #[derive(Clone, Debug)]
-pub struct NewLeader {
-    /// Partition.
-    pub partition: TopicPartition,
-    /// Current leader, if there is one.
-    pub before: Option<i32>,
-    /// New leader, if it can be predicted.
-    pub after: Option<i32>,
+pub struct Token {
+    /// Id, if it is known.
+    pub id: Option<String>,
+    /// Secret, which identifies the token in requests.
+    pub hmac: Vec<u8>,
 }
 
 /// SCRAM credential to set.
@@ -194,6 +216,8 @@ pub struct NewCredential {
     pub mechanism: ScramMechanism,
     /// True if the user has a credential for this mechanism already.
     pub replaces: bool,
+    /// Number of iterations of the hash.
+    pub iterations: u32,
     /// Password.
     pub password: Password,
 }
@@ -204,7 +228,7 @@ pub enum Password {
     /// The password itself.
     Known(Secret),
     /// Reference that runs a program or asks, and is resolved only after the confirmation.
-    Deferred(String),
+    Deferred(PasswordSource),
 }
 
 /// Committed offsets of a group that change.
@@ -214,6 +238,8 @@ pub struct GroupOffsets {
     pub group: String,
     /// State of the group, if it exists and is known.
     pub state: Option<String>,
+    /// Type of the group.
+    pub group_type: GroupType,
     /// Change of each partition.
     pub offsets: Vec<OffsetEdit>,
 }
@@ -224,9 +250,9 @@ pub struct OffsetEdit {
     /// Partition.
     pub partition: TopicPartition,
     /// Current offset, if one is committed.
-    pub before: Option<i64>,
+    pub before: Option<CommittedOffset>,
     /// New offset; `None` deletes it.
-    pub after: Option<i64>,
+    pub after: Option<NewOffset>,
     /// Upper bound of the records that the group skips; negative if it reads them again.
     pub skipped: i64,
     /// Timestamp of the record that the group reads next, in milliseconds since 1970.
@@ -237,8 +263,11 @@ pub struct OffsetEdit {
 
 impl OffsetEdit {
     /// Creates the change between two offsets, without knowledge of the log.
-    pub fn new(partition: TopicPartition, before: Option<i64>, after: Option<i64>) -> Self {
-        let skipped = after.zip(before).map_or(0, |(after, before)| after.saturating_sub(before));
+    pub fn new(partition: TopicPartition, before: Option<CommittedOffset>, after: Option<NewOffset>) -> Self {
+        let skipped = after
+            .as_ref()
+            .zip(before.as_ref())
+            .map_or(0, |(after, before)| after.offset.0.saturating_sub(before.offset.0));
         Self { partition, before, after, skipped, record_ms: None, out_of_range: None }
     }
 }
@@ -278,19 +307,19 @@ pub struct CopiedTopic {
 pub struct DeletedGroup {
     /// Group id.
     pub group: String,
-    /// Name of its type.
-    pub group_type: &'static str,
+    /// Its type.
+    pub group_type: GroupType,
     /// Its state.
     pub state: String,
-    /// Number of partitions with a committed offset.
-    pub offsets: usize,
+    /// Its committed offsets.
+    pub offsets: BTreeMap<TopicPartition, CommittedOffset>,
 }
 
 /// Member to remove from its group.
 #[derive(Clone, Debug)]
 pub struct RemovedMember {
     /// Member id or instance id.
-    pub name: String,
+    pub name: MemberName,
     /// Client id and host; `None` if it is not in the group.
     pub client: Option<(String, String)>,
     /// Number of its partitions.

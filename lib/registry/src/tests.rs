@@ -81,7 +81,7 @@ fn read_request(reader: &mut BufReader<&TcpStream>) -> Option<String> {
 }
 
 fn options(urls: &str, properties: &str) -> Options {
-    let mut options = Options::default();
+    let mut options = Options::unguarded();
     for (key, value) in
         properties.split(' ').filter_map(|pair| pair.split_once('=')).chain([("schema.registry.url", urls)])
     {

@@ -122,6 +122,9 @@ class PlacementTests:
             ["led-0"],
             [f"{row['topic']}-{row['partition']}" for row in self.items("partition", "list", "led", "--leader", 2)],
         )
+        # Topics of other tests may have only one replica, which is a failure.
+        planned = json.loads(self.kr("broker", "demote", 2, "--dry-run", "-o", "json", check=False).stdout)["items"]
+        self.assertEqual([2], [row["replicas"][-1] for row in planned if row["topic"] == "led"])
 
     def test_log_dirs(self):
         self.create("placed-in-dirs", 2, 2)

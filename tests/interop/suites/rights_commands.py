@@ -145,6 +145,7 @@ broker config append 1 log.cleanup.policy=compact
 broker config subtract 1 log.cleanup.policy=delete
 broker logger reset 1 kafka.server
 broker logger set 1 kafka.server=DEBUG
+broker demote 1
 broker unregister 1 --even-active
 client-metrics delete latency
 client-metrics set latency --interval 5s

@@ -18,7 +18,7 @@ pub async fn connect(bootstrap: &str) -> Client {
         request_timeout: Duration::from_millis(500),
         retry_backoff: Duration::from_millis(10),
         retry_backoff_max: Duration::from_millis(100),
-        ..Options::default()
+        ..Options::unguarded()
     };
     options.set_bootstrap(&[bootstrap]).expect("an address");
     Client::connect(options).await.expect("a broker answers")

@@ -97,7 +97,7 @@ impl Victim {
     /// Writes a record to each partition and reads it back.
     pub(crate) fn write_and_read(&self, text: &'static str) {
         self.runtime.block_on(async {
-            let mut options = Options::default();
+            let mut options = Options::unguarded();
             options.set_bootstrap(&[self.cluster.bootstrap()]).expect("addresses");
             let client = Client::connect(options).await.expect("a broker answers");
             let producer = Producer::new(&client, ProducerOptions::default());

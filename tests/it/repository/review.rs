@@ -25,3 +25,15 @@ fn only_reviewed_changes_and_record_commands_get_the_consent_of_the_client() {
 fn commands_choose_no_risk() {
     assert_eq!(files_with("Risk::"), ["cli/src/change.rs"]);
 }
+
+#[test]
+fn only_records_and_schemas_have_senders_of_their_own() {
+    let own = [files_with("change::make("), files_with("change::carry_out(")].concat();
+    let is_allowed =
+        |path: &String| ["/copy/", "/resend", "/schema/", "/undo/"].iter().any(|part| path.contains(part));
+    assert!(!own.is_empty() && own.iter().all(is_allowed), "{own:?}");
+    for call in ["client.alter_", "client.create_", "client.delete_", "Guard::open", "Options::unguarded"] {
+        // A fixture empties the dev cluster that it has started itself.
+        assert!(files_with(call).iter().all(|path| path.contains("/dev/fixture/")), "{call}");
+    }
+}

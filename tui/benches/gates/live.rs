@@ -52,7 +52,7 @@ struct Bench {
 
 impl Bench {
     fn start(bootstrap: &[String]) -> Self {
-        let mut client = Options { client_id: "kr-tui".to_owned(), ..Options::default() };
+        let mut client = Options { client_id: "kr-tui".to_owned(), ..Options::unguarded() };
         client.set_bootstrap(bootstrap).expect("it is an address");
         let (outbox, messages) = inbox::queues();
         let (intents, wanted) = mpsc::unbounded_channel();

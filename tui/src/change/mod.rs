@@ -3,14 +3,14 @@
 //!
 //! ```text
 //!  safe          one confirmation that shows the request and its effect or dry run
-//!  careful       a dry run, then the name of the resource must be typed
+//!  careful       a dry run; if its review finds a loss, the name of the resource must be typed
 //!  destructive   the same, and only if the context allows it
 //! ```
 //! Faults are injected into a development cluster without confirmation.
 
 pub mod dialog;
+mod effects;
 pub mod form;
-mod warnings;
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ kr_text::named_enum! {
         Lab = "fault",
         /// Can be undone; one confirmation.
         Reversible = "safe",
-        /// Affects resources in use; dry run and typed confirmation.
+        /// Affects resources in use; the review of the dry run decides how it is confirmed.
         Risky = "careful",
         /// Loses data permanently; like [`Self::Risky`], and only if the context allows it.
         Destroys = "destructive",
@@ -156,6 +156,8 @@ pub struct CommandResult {
     pub said: String,
     /// Text that the context requires as confirmation, if it was missing.
     pub wanted: Option<String>,
+    /// True if the review of a dry run found that the change loses nothing.
+    pub is_harmless: bool,
 }
 
 impl ChangeRequest {

@@ -154,9 +154,9 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
             return Vec::new();
         }
         // The rest of a word that began during the dry run must not confirm.
-        (ChangeProgress::Trying, _) if dialog.word.is_none() => _ = edit(&mut dialog.typed, key),
+        (ChangeProgress::Trying, _) => _ = edit(&mut dialog.typed, key),
         (ChangeProgress::Asking, code) => return agree(model, key, code, dialog),
-        (ChangeProgress::Trying | ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
+        (ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
     }
     model.open(Overlay::Change(dialog))
 }
@@ -228,6 +228,10 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
     } else if is_trial && ran.code == 0 {
         // A `y` that came before the preview confirms nothing, but must not block the next one.
         if dialog.typed.eq_ignore_ascii_case("y") {
+            dialog.typed.clear();
+        }
+        dialog.word.take_if(|_| ran.is_harmless);
+        if dialog.word.is_some() {
             dialog.typed.clear();
         }
         dialog.tried = Some(ran);

@@ -39,9 +39,6 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
         lines.extend(wrap(theme.plain(format!("{head:<9}")) + theme.span(text, tone), inner, 9));
     };
     add("request", dialog.change.request(), Tone::Leader);
-    for warning in dialog.change.warnings() {
-        add("WARNING", warning, Tone::Bad);
-    }
     for (index, effect) in dialog.change.effects(model.cluster_state()).into_iter().enumerate() {
         add(if index == 0 { "effect" } else { "" }, effect, Tone::Plain);
     }

@@ -87,7 +87,7 @@ impl Browser {
         for cmd in std::mem::take(&mut self.robot.wanted) {
             match cmd {
                 Cmd::Task(TaskCommand::Search(serial, request)) => {
-                    let mut options = Options::default();
+                    let mut options = Options::unguarded();
                     options.set_bootstrap(&self.cluster.bootstrap()).unwrap();
                     self.search = Some(record_search::start(
                         options,
@@ -234,7 +234,7 @@ async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
 /// Opens a topic with two Avro records of schema 1, and one that does not match it.
 fn open_avro(url: &str) -> Browser {
     let mut browser = Browser::open(0);
-    let mut options = Options::default();
+    let mut options = Options::unguarded();
     options.registry.urls = vec![kr_client::options::registry::RegistryUrl::parse(url).unwrap()];
     browser.registry = Registry::new(&options).unwrap();
     let mut builder = BatchBuilder::new(Offset(0));

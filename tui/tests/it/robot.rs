@@ -270,7 +270,7 @@ fn errands(robot: &Robot) -> Vec<RunningCommand> {
 }
 
 fn ran(code: u8, output: &str, said: &str) -> CommandResult {
-    CommandResult { code, output: output.to_owned(), said: said.to_owned(), wanted: None }
+    CommandResult { code, output: output.to_owned(), said: said.to_owned(), ..CommandResult::default() }
 }
 
 /// Returns a robot that has selected the deletion of topic `audit`, and the dry run that it sent.

@@ -1,10 +1,7 @@
 //! `kr acl add`: adds single ACLs or those of a role, and warns if one cannot match, or if the first ACL of a resource
 //! locks out other principals.
 
-use std::collections::BTreeSet;
-
 use kr_client::admin::{Acl, AclFilter};
-use kr_client::undo::{AclEntry, UndoData};
 
 use super::file::read_acls;
 use super::rules::RuleArgs;
@@ -87,26 +84,13 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let known = client.list_acls(&AclFilter::default()).await?;
     let exists = |acl: &Acl| known.binary_search(acl).is_ok();
     let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
-    let rows = wanted.iter().map(row).collect();
-    let report = Report::of(rows);
+    let mut report = Report::default();
     let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
-    let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::AddAcls(fresh.clone()).into() };
+    let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::AddAcls(fresh).into() };
     let reviewed = change::review(context, intent).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let mut added: Vec<AclEntry> = Vec::new();
-        let mut failed = BTreeSet::new();
-        let results = client.create_acls(&fresh).await?;
-        for (acl, result) in &results {
-            match result {
-                Ok(()) => added.push(acl.into()),
-                Err(error) => {
-                    report.failures.push(Failure::of(AclRow::of(acl).name(), error));
-                    failed.insert(acl);
-                }
-            }
-        }
-        report.items = wanted.iter().filter(|acl| !failed.contains(acl)).map(row).collect();
-        Ok(Some(UndoData::Acls { added, removed: Vec::new() }))
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items = super::changed(&wanted, sent).into_iter().map(row).collect()
     })
-    .await
+    .await?;
+    context.show(&report)
 }

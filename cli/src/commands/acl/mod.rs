@@ -9,7 +9,11 @@ mod remove;
 mod rules;
 mod who_can;
 
+use kr_client::admin::Acl;
+use kr_ops::send::{Sent, Target};
+
 use crate::commands::prelude::*;
+use crate::rows::acl::AclRow;
 
 /// Verbs of `kr acl`.
 #[derive(Debug, Subcommand)]
@@ -65,4 +69,14 @@ pub async fn run(command: AclCommand, context: &mut Context) -> Result<Exit, Cli
         AclCommand::WhoCan(args) => who_can::run(&args, context).await,
         AclCommand::Lint(args) => lint::run(&args, context).await,
     }
+}
+
+/// Returns the ACLs that have not failed, and gives the failures the names of `-o name`.
+fn changed<'a>(acls: impl IntoIterator<Item = &'a Acl>, sent: &mut Sent) -> Vec<&'a Acl> {
+    for (target, failure) in &mut sent.failures {
+        if let Target::Acl(acl) = target {
+            failure.target = AclRow::of(acl).name();
+        }
+    }
+    acls.into_iter().filter(|acl| sent.is_made(&Target::Acl(Acl::clone(acl)))).collect()
 }

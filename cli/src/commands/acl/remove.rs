@@ -1,7 +1,6 @@
 //! `kr acl remove`: shows the matching ACLs, asks for confirmation and removes exactly those.
 
 use kr_client::admin::{Acl, AclFilter};
-use kr_client::undo::{AclEntry, UndoData};
 
 use super::rules::{FilterArgs, Pattern};
 use crate::args::LockoutArgs;
@@ -59,23 +58,12 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client_to_change().await?;
     let found = args.filter.select(client.list_acls(&AclFilter::default()).await?, Pattern::Literal);
     let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
-    let rows = found.iter().map(row).collect();
-    let report = Report::of(rows);
+    let mut report = Report::default();
     let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::RemoveAcls(found.clone()).into() };
     let reviewed = change::review(context, intent).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let mut removed: Vec<AclEntry> = Vec::new();
-        report.items.clear();
-        for (acl, result) in &client.delete_acls(&found).await? {
-            match result {
-                Ok(()) => {
-                    removed.push(acl.into());
-                    report.items.push(row(acl));
-                }
-                Err(error) => report.failures.push(Failure::of(AclRow::of(acl).name(), error)),
-            }
-        }
-        Ok(Some(UndoData::Acls { added: Vec::new(), removed }))
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items = super::changed(&found, sent).into_iter().map(row).collect()
     })
-    .await
+    .await?;
+    context.show(&report)
 }

@@ -8,27 +8,25 @@ mod plan_file;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use kr_client::undo::UndoData;
 use kr_collections::CollectMap as _;
 use kr_ops::acl::right::Right;
-use kr_ops::apply::batch::{Batch, batches};
-use kr_ops::apply::passwords::{PasswordSource, Passwords, users_of};
+use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
 use kr_ops::apply::saved::SavedPlan;
-use kr_ops::apply::{intent, mistakes, note_omissions, send};
+use kr_ops::apply::{intent, mistakes, note_omissions};
 use kr_ops::change::Password;
 use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, Stage};
 use kr_ops::manifest::{Loaded, Object};
 use kr_ops::observer::warn_each;
-use kr_ops::review::{check_password, read};
+use kr_ops::passwords::{PasswordSource, Passwords, users_of};
+use kr_ops::send::validate;
 use kr_text::size::parse_bytes;
 
 use crate::change::Reviewed;
 use crate::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
-use crate::reassignment;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -148,11 +146,16 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         None => from_files(args, context).await?,
     };
     let client = context.client().await?;
-    let (mut all, mut passwords) = (Vec::new(), Passwords::new());
+    let (mut all, mut steps) = (Vec::new(), Intent::default());
     if planned.failures.is_empty() {
         all = batches(&client, &planned.changes).await?;
-        planned.impossible.extend(mistakes::validate(&client, &mut all).await?);
-        passwords = passive_passwords(&mut planned, context);
+        let passwords = passive_passwords(&mut planned, context);
+        let password = |user: &str| match passwords.get(user) {
+            Some(password) => Password::Known(password.clone()),
+            None => Password::Deferred(planned.password_sources[user].clone()),
+        };
+        steps = intent::of(&client, &all, planned.throttle, &password, context).await?;
+        planned.impossible.extend(results(&all, &mut validate(&client, &steps.changes).await?).1);
     }
     planned.failures.extend(located(std::mem::take(&mut planned.impossible), &planned.loaded));
     if !planned.failures.is_empty() {
@@ -163,23 +166,21 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         return exit;
     }
     warn_each(context, planned.changes.iter().filter_map(mistakes::unlikely_name).collect::<BTreeSet<_>>());
-    let password = |user: &str| match passwords.get(user) {
-        Some(password) => Password::Known(password.clone()),
-        None => Password::Deferred(planned.password_sources[user].reference.clone().unwrap_or_default()),
-    };
     let intent = Intent {
         kept_rights: planned.kept_rights.clone(),
         accepted: planned.accepted.clone(),
         is_unsafe: args.allow_lockout,
-        ..intent::of(&client, &mut all, planned.throttle, &password, context).await?
+        ..steps
     };
     let reviewed = change::review(context, intent).await?;
-    let exit = carry_out(args, &planned, (&reviewed, all), passwords, context).await?;
+    // A missing right should stop the plan before its first step.
+    client.check_operations(&reviewed.review().operations).await?;
+    let exit = carry_out(args, &planned, &reviewed, &all, context).await?;
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
         let mut saved = SavedPlan::of(&client, cluster_id, planned.changes).await?;
         (saved.passwords, saved.throttle) = (planned.password_sources, planned.throttle);
-        saved.consequences = reviewed.consequences();
+        saved.consequences = reviewed.review().consequences();
         plan_file::write(path, &saved, context)?;
     }
     Ok(exit)
@@ -253,40 +254,25 @@ fn passive_passwords(planned: &mut Planned, context: &mut Context) -> Passwords 
 async fn carry_out(
     args: &ApplyArgs,
     planned: &Planned,
-    (reviewed, batches): (&Reviewed, Vec<Batch>),
-    mut passwords: Passwords,
+    reviewed: &Reviewed,
+    batches: &[Batch],
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let client = context.client().await?;
     let change = ChangeArgs { dry_run: args.change.dry_run || args.plan_out.is_some(), ..args.change };
-    let report = Report::of(batches.iter().flat_map(|batch| &batch.changes).map(ApplyRow::from).collect());
-    change::make(context, reviewed, &change, report, async |context, report| {
-        // A file can name any command, so it runs only after the confirmation.
-        for (user, source) in
-            planned.password_sources.iter().filter(|(user, source)| !passwords::is_passive(source, user))
-        {
-            passwords.insert(user.clone(), passwords::resolve(source, user, context)?);
-        }
-        let caller = read::caller(&client);
-        for change in planned.changes.iter().filter(|_| !args.allow_lockout) {
-            if let Change::SetCredential { user, mechanism, .. } = change {
-                check_password(&caller, user, *mechanism, &passwords[user])?;
-            }
-        }
-        let throttle = planned.throttle.map(|rate| (rate, reassignment::environment(&client, context)));
-        let sent = send::send_batches(&client, batches, &passwords, throttle.as_ref(), context).await?;
-        if throttle.is_none() && sent.made.iter().any(|change| change.stage() == Stage::Replicas) {
-            context.note("follow the copying of replicas with `kr reassign status`");
-        }
-        if sent.unsent > 0 {
-            context.warn(&format!(
-                "warning: did not send {} after the failure",
-                counted(sent.unsent, "later change")
-            ));
-        }
-        report.items = sent.made.iter().map(ApplyRow::from).collect();
-        report.failures = located(sent.failures, &planned.loaded);
-        Ok(Some(UndoData::Parts { parts: sent.undo }))
+    let (mut report, mut has_moved) = (Report::default(), false);
+    let sent = change::send(context, reviewed, &change, &mut report, |report, sent| {
+        let (made, failures) = results(batches, sent);
+        has_moved = made.iter().any(|change| change.stage() == Stage::Replicas);
+        report.items = made.into_iter().map(ApplyRow::from).collect();
+        report.failures = located(failures, &planned.loaded);
     })
-    .await
+    .await?;
+    if has_moved && !change.dry_run && planned.throttle.is_none() {
+        context.note("follow the copying of replicas with `kr reassign status`");
+    }
+    let unsent: usize = batches[sent.steps..].iter().map(|batch| batch.changes.len()).sum();
+    if unsent > 0 {
+        context.warn(&format!("warning: did not send {} after the failure", counted(unsent, "later change")));
+    }
+    context.show(&report)
 }

@@ -2,6 +2,7 @@
 
 mod can_stop;
 mod config;
+mod demote;
 mod describe;
 mod list;
 mod logger;
@@ -34,6 +35,13 @@ pub enum BrokerCommand {
     /// or 5 if a node does not respond or a permission is missing. After a restart, use
     /// `kr wait --for isr-full`.
     CanStop(can_stop::CanStopArgs),
+    /// Move the leadership of all partitions off brokers, without copying data
+    ///
+    /// Use it for a broker that is slow or needs maintenance. The broker keeps its replicas, but comes last in
+    /// their order, so that Kafka does not hand the leadership back. `kr undo apply last` restores the order
+    /// and the leaders.
+    #[command(after_help = "Examples:\n  kr broker demote 3 --dry-run\n  kr broker demote 3")]
+    Demote(demote::DemoteArgs),
     /// Get, set and compare broker configs
     ///
     /// Dynamic configs take effect without a restart and override server.properties. Set them for one
@@ -60,6 +68,7 @@ pub async fn run(command: BrokerCommand, context: &mut Context) -> Result<Exit, 
         BrokerCommand::List(args) => list::run(&args, context).await,
         BrokerCommand::Describe(args) => describe::run(&args, context).await,
         BrokerCommand::CanStop(args) => can_stop::run(&args, context).await,
+        BrokerCommand::Demote(args) => demote::run(&args, context).await,
         BrokerCommand::Config(command) => config::run(command, context).await,
         BrokerCommand::Logger(command) => logger::run(command, context).await,
         BrokerCommand::Unregister(args) => unregister::run(&args, context).await,

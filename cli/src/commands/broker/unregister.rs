@@ -4,6 +4,7 @@
 //! is rejected.
 
 use kr_ops::cluster::load::loads;
+use kr_ops::send::Target;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
@@ -57,6 +58,5 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     }
     let load = loads(&client.list_topics().await?).remove(&id).unwrap_or_default();
     let row = BrokerUnregisterRow { id: id.0, fenced, replicas: load.replicas };
-    let send = client.unregister_broker(id);
-    change::make_one(context, &reviewed, &args.change, row, id.to_string(), send).await
+    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |_| Target::Node(id)).await
 }

@@ -3,7 +3,6 @@
 //! Such registrations block feature upgrades, because the cluster waits until these controllers support the new level.
 //! Members of the quorum are rejected: a voter must be removed first, and an observer would register again.
 
-use kr_client::Error;
 use kr_client::admin::{Node, Nodes};
 use kr_wire::ids::NodeId;
 
@@ -50,18 +49,18 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     let id = NodeId(args.controller);
     let nodes = client.describe_nodes(false).await?;
     let registered = check_registration(&nodes, id)?;
-    let report = Report::of(vec![ControllerUnregisterRow { id: id.0, registered }]);
+    let mut report = Report::of(vec![ControllerUnregisterRow { id: id.0, registered }]);
     let reviewed = change::review(context, Change::UnregisterController(id).into()).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        if let Err(error) = client.unregister_controller(id).await {
-            report.fail(id.to_string(), &error, |_| true);
-            if matches!(error, Error::Unsupported { .. }) {
-                report.failures.iter_mut().for_each(|failure| failure.hint = Some(BEFORE_4_4.to_owned()));
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        for (_, failure) in &mut sent.failures {
+            report.items.clear();
+            if failure.code.is_none() && failure.name == kr_client::ErrorCode::UNSUPPORTED_VERSION.name() {
+                failure.hint = Some(BEFORE_4_4.to_owned());
             }
         }
-        Ok(None)
     })
-    .await
+    .await?;
+    context.show(&report)
 }
 
 /// Returns whether the controller is registered, or an error if it must not be removed.

@@ -14,12 +14,14 @@ use kr_devcluster::{
     requires_login,
 };
 use kr_kafka::scram::ScramMechanism;
-use kr_ops::apply::passwords::{PasswordSource, Passwords, users_of};
+use kr_ops::apply::batch::{batches, results};
 use kr_ops::apply::positions::located;
-use kr_ops::apply::{mistakes, send};
+use kr_ops::apply::{intent, mistakes};
+use kr_ops::change::Password;
 use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
 use kr_ops::manifest::{Loaded, local_copy, password_variable};
+use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 
 use super::clusters::{existing, remote};
 use super::down::wait_until_gone;
@@ -134,10 +136,11 @@ impl ClusterFiles {
             let changes = self.changes(planned, dir)?;
             self.create_logins(&changes, dir, state).await?;
             self.create_certificates(dir, state, context)?;
-            failures = located(
-                send::send(&client, &changes, &self.passwords, context).await?.failures,
-                &self.loaded,
-            );
+            let batches = batches(&client, &changes).await?;
+            let password = |user: &str| Password::Known(self.passwords[user].clone());
+            let intent = intent::of(&client, &batches, None, &password, context).await?;
+            let mut sent = crate::change::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
+            failures = located(results(&batches, &mut sent).1, &self.loaded);
         }
         if !failures.is_empty() {
             context.print_failures(&failures);

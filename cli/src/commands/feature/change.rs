@@ -8,6 +8,7 @@ use kr_client::admin::UpgradeType;
 use kr_collections::CollectMap as _;
 use kr_kafka::features::{KRAFT_VERSION, default_levels, dependencies};
 use kr_ops::change::FeatureLevel;
+use kr_ops::review::features::keep_min_isr;
 
 use super::{feature_level, format_level, release};
 use crate::commands::prelude::*;
@@ -106,19 +107,22 @@ async fn run(
         before: row.before,
         after: row.after,
     };
-    let reviewed =
-        change::review(context, Change::SetFeatures(kind, rows.iter().map(level).collect()).into()).await?;
-    let report = Report { applied: Some(!change.dry_run), ..Report::of(rows) };
-    if report.items.is_empty() {
-        return context.show(&report);
+    let levels: Vec<FeatureLevel> = rows.iter().map(level).collect();
+    let mut changes = Vec::from_iter(client.without_gaps(keep_min_isr(&client, &levels)).await);
+    let upgrade = Change::SetFeatures(kind, levels);
+    if !changes.is_empty() {
+        // An upgrade that the cluster rejects should leave no config behind.
+        kr_ops::send::validate(&client, std::slice::from_ref(&upgrade)).await?;
+        context.note("min.insync.replicas of the brokers becomes a setting of the whole cluster, so that the upgrade keeps it");
     }
-    let updates: Vec<(String, i16, UpgradeType)> =
-        report.items.iter().map(|row| (row.name.clone(), row.after, kind)).collect();
-    change::make_or_validate(context, &reviewed, &change, report, async |_, validate_only| {
-        client.update_features(&updates, validate_only).await?;
-        Ok(None)
+    changes.push(upgrade);
+    let reviewed = change::review(context, Intent { changes, ..Intent::default() }).await?;
+    let mut report = Report::of(rows);
+    change::send(context, &reviewed, &change, &mut report, |report, sent| {
+        report.items.retain(|_| sent.failures.is_empty())
     })
-    .await
+    .await?;
+    context.show(&report)
 }
 
 /// Returns the current level of each feature.

@@ -1,17 +1,13 @@
 //! `kr group delete`: deletes groups of any type with their offsets. Groups with members are rejected.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{AclOperation, GroupType, Offsets};
-use kr_client::undo::UndoData;
+use kr_client::admin::Offsets;
 use kr_client::{Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_ops::change::DeletedGroup;
-use kr_ops::denied;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes;
-use kr_ops::group::reset::commit::{combine_undo_data, offset_before};
+use kr_ops::send::Target;
 use kr_text::duration::parse_duration;
 
 use super::select::GroupSelection;
@@ -91,33 +87,12 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let deleted = |row: &GroupDeleteRow| DeletedGroup {
         group: row.group.clone(),
-        group_type: row.group_type,
+        group_type: standing[&row.group].group_type,
         state: row.state.clone(),
-        offsets: row.offsets,
+        offsets: offsets[&row.group].clone(),
     };
     let reviewed =
         change::review(context, Change::DeleteGroups(report.items.iter().map(deleted).collect()).into())
             .await?;
-    let wanted: Vec<String> = report.items.iter().map(|row| row.group.clone()).collect();
-    if args.change.dry_run {
-        report.record(denied::groups(&client, &wanted, AclOperation::Delete, "delete").await, |row| {
-            row.group.clone()
-        });
-    }
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        report.record(client.delete_groups(&wanted).await, |row| row.group.clone());
-        Ok(undo_data(&report.items, &offsets))
-    })
-    .await
-}
-
-/// Returns the offsets of the deleted groups. Committing them again restores the groups.
-fn undo_data(rows: &[GroupDeleteRow], offsets: &BTreeMap<String, Offsets>) -> Option<UndoData> {
-    let back = |row: &GroupDeleteRow| {
-        let offsets = offsets.get(&row.group).filter(|_| row.group_type != GroupType::Share.name())?;
-        let before =
-            offsets.iter().map(|(partition, committed)| offset_before(partition, Some(committed), None));
-        Some((row.group.clone(), before.collect()))
-    };
-    combine_undo_data(rows.iter().filter_map(back).collect_map())
+    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
 }

@@ -1,10 +1,9 @@
 //! `kr group member remove`: removes members from a classic group, including static ones (KIP-345). A running member
 //! joins again. For a dead member, the group no longer has to wait until its session expires.
 
-use kr_client::admin::{AclOperation, GroupDescription, GroupMember, GroupType, MemberName};
-use kr_client::{Error, ErrorCode};
+use kr_client::admin::{GroupDescription, GroupMember, GroupType, MemberName};
 use kr_ops::change::RemovedMember;
-use kr_ops::denied;
+use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
@@ -102,35 +101,25 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
     let names = names(args, &group);
     let rows: Vec<MemberRemoveRow> = names.iter().map(|name| row(&group, name)).collect();
     let mut report = Report::of(rows);
-    let member = |row: &MemberRemoveRow| RemovedMember {
-        name: row.name.clone(),
+    let member = |(name, row): (&MemberName, &MemberRemoveRow)| RemovedMember {
+        name: name.clone(),
         client: row.client_id.clone().zip(row.host.clone()),
         partitions: row.partitions.unwrap_or(0),
     };
     let removal = Change::RemoveMembers {
         group: args.group.clone(),
-        members: report.items.iter().map(member).collect(),
+        members: names.iter().zip(&report.items).map(member).collect(),
+        reason: args.reason.clone(),
         remaining: group.members.len().saturating_sub(names.len()),
     };
     let reviewed = change::review(context, removal.into()).await?;
-    if args.change.dry_run {
-        let ids = std::slice::from_ref(&args.group);
-        report.record(denied::groups(&client, ids, AclOperation::Read, "remove members of").await, |_| {
-            args.group.clone()
-        });
-        let unknown = report.items.iter().filter(|row| row.host.is_none()).map(|row| {
-            let what = format!("remove {} of group \"{}\"", row.name, args.group);
-            (row.name.clone(), Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)))
-        });
-        let unknown: Vec<_> = unknown.collect();
-        report.record(unknown, |row| row.name.clone());
-    }
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let outcomes = client.remove_members(&args.group, &names, &args.reason).await?.into_iter();
-        report.record(outcomes.map(|(name, outcome)| (name.to_string(), outcome)), |row| row.name.clone());
-        Ok(None)
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items.retain(|row| {
+            sent.is_made(&Target::Group(row.group.clone())) && sent.is_made(&Target::Named(row.name.clone()))
+        })
     })
-    .await
+    .await?;
+    context.show(&report)
 }
 
 /// Selects the members to remove. Static members are named by instance id, because their member id can change.

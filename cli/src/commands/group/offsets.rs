@@ -3,17 +3,16 @@
 //! For share groups, only the offsets of complete topics can be deleted, and only while the group has no members
 //! (KIP-932).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use kr_client::admin::{AclOperation, GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
-use kr_client::undo::UndoData;
+use kr_client::admin::{GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::{Error, ErrorCode};
 use kr_collections::CollectMap as _;
 use kr_ops::change::{GroupOffsets, OffsetEdit};
-use kr_ops::denied;
 use kr_ops::group::changeable::ChangeableGroup;
 use kr_ops::group::reset::changes;
-use kr_ops::group::reset::commit::offset_before;
+use kr_ops::send::Target;
+use kr_wire::ids::PartitionId;
 
 use super::reset::TopicArgs;
 use crate::commands::prelude::*;
@@ -112,31 +111,27 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
     let mut report = Report { applied: None, failures, items };
     let deletions = selected
         .iter()
-        .map(|(partition, committed)| OffsetEdit::new(partition.clone(), Some(committed.offset.0), None));
-    let deleted = GroupOffsets { group: args.group.clone(), state: None, offsets: deletions.collect() };
+        .map(|(partition, committed)| OffsetEdit::new(partition.clone(), Some(committed.clone()), None));
+    let deleted =
+        GroupOffsets { group: args.group.clone(), state: None, group_type, offsets: deletions.collect() };
     let reviewed = change::review(context, Change::SetOffsets(vec![deleted]).into()).await?;
-    if args.change.dry_run {
-        predict_failures(&client, &group, &mut report).await;
-    }
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let failed = delete_offsets(&client, &args.group, group_type, &selected).await;
-        let partitions: BTreeSet<String> =
-            failed.iter().map(|(topic_partition, _)| topic_partition.to_string()).collect();
-        report.items.retain(|row| !partitions.contains(&row.name()));
-        report.failures.extend(failed.into_iter().map(|(_, failure)| failure));
-        Ok((group_type != GroupType::Share).then(|| undo_data(&args.group, &report.items, &selected)))
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items.retain(|row| {
+            sent.is_made(&Target::Offset(
+                row.group.clone(),
+                TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
+            ))
+        })
     })
-    .await
+    .await?;
+    if args.change.dry_run {
+        predict_failures(&group, &mut report);
+    }
+    context.show(&report)
 }
 
 /// Moves the offsets that the coordinator would not delete to the failures.
-async fn predict_failures(client: &Client, group: &GroupDescription, report: &mut Report<OffsetDeleteRow>) {
-    let (ids, verb) = (std::slice::from_ref(&group.id), "delete offsets of");
-    report.record(denied::groups(client, ids, AclOperation::Delete, verb).await, |row| row.group.clone());
-    let mut topics: Vec<&str> = report.items.iter().map(|row| row.topic.as_str()).collect();
-    topics.dedup();
-    let unreadable = denied::topics(client, &topics, AclOperation::Read, verb).await;
-    report.record(unreadable, |row| row.topic.clone());
+fn predict_failures(group: &GroupDescription, report: &mut Report<OffsetDeleteRow>) {
     let subscribed = Subscription::from(group).topics;
     let refused = report.items.iter().filter_map(|row| {
         let code = match group.group_type {
@@ -149,52 +144,4 @@ async fn predict_failures(client: &Client, group: &GroupDescription, report: &mu
     });
     let refused: Vec<_> = refused.collect();
     report.record(refused, Item::name);
-}
-
-/// Deletes offsets. Returns the failed partitions.
-async fn delete_offsets(
-    client: &Client,
-    group: &str,
-    group_type: GroupType,
-    selected: &Offsets,
-) -> Vec<(TopicPartition, Failure)> {
-    let partitions: Vec<TopicPartition> = selected.keys().cloned().collect();
-    let all = |error: Error| {
-        let failure =
-            |partition: &TopicPartition| (partition.clone(), Failure::of(partition.to_string(), &error));
-        partitions.iter().map(failure).collect::<Vec<_>>()
-    };
-    if group_type != GroupType::Share {
-        let outcomes = match client.delete_group_offsets(group, &partitions).await {
-            Ok(outcomes) => outcomes,
-            Err(error) => return all(error),
-        };
-        let failed =
-            outcomes.into_iter().filter_map(|(partition, outcome)| Some((partition, outcome.err()?)));
-        return failed
-            .map(|(partition, error)| {
-                let failure = Failure::of(partition.to_string(), &error);
-                (partition, failure)
-            })
-            .collect();
-    }
-    let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
-    let topics: Vec<String> = topics.into_iter().collect();
-    let outcomes = match client.delete_share_offsets(group, &topics).await {
-        Ok(outcomes) => outcomes,
-        Err(error) => return all(error),
-    };
-    let errors: BTreeMap<String, Error> =
-        outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?))).collect_map();
-    let failure = |partition: &TopicPartition| {
-        Some((partition.clone(), Failure::of(partition.to_string(), errors.get(&*partition.topic)?)))
-    };
-    partitions.iter().filter_map(failure).collect()
-}
-
-fn undo_data(group: &str, rows: &[OffsetDeleteRow], selected: &Offsets) -> UndoData {
-    let gone: BTreeSet<String> = rows.iter().map(Item::name).collect();
-    let before = selected.iter().filter(|(partition, _)| gone.contains(&partition.to_string()));
-    let before = before.map(|(partition, committed)| offset_before(partition, Some(committed), None));
-    UndoData::GroupOffsets { group: group.to_owned(), offsets: before.collect() }
 }

@@ -12,6 +12,7 @@ use kr_records::json as record_json;
 use kr_records::output::Undecoded;
 use kr_records::schemas::{Decoded, Fields, RecordDecoder};
 use kr_text::local_time::show_time;
+use kr_text::shell::{operand, option};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 use serde_json::Value;
@@ -156,7 +157,14 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
         context.note("hint: values start with a schema id; use --decode to show their fields");
     }
-    context.show(&report)
+    let exit = context.show(&report)?;
+    if let [NextRecordRow { topic, partition, offset, .. }] =
+        report.items.iter().filter(|row| row.next).collect::<Vec<_>>()[..]
+    {
+        let (at, group) = (option("--topic", &format!("{topic}:{partition}")), operand(&args.group));
+        context.note(&format!("to skip the next record, stop the consumers and run `kr group reset {at} --to offset:{} {group}`", offset + 1));
+    }
+    Ok(exit)
 }
 
 /// Returns the committed offsets of the selected partitions.

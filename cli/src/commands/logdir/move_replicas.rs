@@ -3,15 +3,16 @@
 //! The broker copies the data in the background; `kr logdir describe` shows the progress.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
 use std::str::FromStr;
 
 use kr_client::admin::{LogDirs, TopicPartition};
 use kr_ops::change::DirectoryMove;
 use kr_ops::cluster::log_dirs::check_directory;
+use kr_ops::send::Target;
 use kr_ops::topic::partition_set::parse_partition;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
+use kr_wire::ids::PartitionId;
 
 use super::describe_directories;
 use crate::commands::prelude::*;
@@ -89,7 +90,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
     let dirs = describe_directories(&client, &Vec::from_iter(brokers), None).await?;
     let locations = locations(&dirs);
     let mut report = Report::default();
-    let mut due: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
+    let (mut due, moved) = (Vec::new(), if args.change.dry_run { "would be moved" } else { "started" });
     for wanted in &args.moves {
         let known = match dirs.get(&wanted.broker) {
             Some(Ok(known)) => known,
@@ -110,37 +111,31 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         // A request for the current directory cancels a move to another one.
         let is_moving = locations.contains_key(&(wanted.broker, &wanted.partition, true));
         let is_in_target = from == wanted.dir && !is_moving;
-        report.items.push(LogdirMoveRow {
+        let row = LogdirMoveRow {
             broker: wanted.broker.0,
             topic: wanted.partition.topic.to_string(),
             partition: wanted.partition.partition.0,
             from: from.to_owned(),
             to: wanted.dir.clone(),
             bytes,
-            outcome: if is_in_target { "is there" } else { "would be moved" },
-        });
-        if !is_in_target {
-            due.entry(wanted.broker).or_default().insert(wanted.partition.clone(), wanted.dir.clone());
-        }
+            outcome: if is_in_target { "is there" } else { moved },
+        };
+        due.extend((!is_in_target).then(|| DirectoryMove {
+            name: row.name(),
+            partition: wanted.partition.clone(),
+            broker: wanted.broker,
+            from: row.from.clone(),
+            to: row.to.clone(),
+            bytes: u64::try_from(bytes).unwrap_or(0),
+        }));
+        report.items.push(row);
     }
-    let moving = report.items.iter().filter(|row| row.outcome == "would be moved");
-    let moves = moving.map(|row| DirectoryMove {
-        name: row.name(),
-        from: row.from.clone(),
-        bytes: u64::try_from(row.bytes).unwrap_or(0),
-    });
-    let reviewed = change::review(context, Change::MoveDirectories(moves.collect()).into()).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        for (broker, moves) in &due {
-            match client.move_replicas(*broker, moves).await {
-                Ok(results) => add_results(*broker, results, report),
-                Err(error) => {
-                    report.failures.push(Failure::of(format!("broker {broker}"), &error));
-                    report.items.retain(|row| row.broker != broker.0 || row.outcome == "is there");
-                }
-            }
-        }
-        Ok(None)
+    let reviewed = change::review(context, Change::MoveDirectories(due).into()).await?;
+    change::send_rows(context, &reviewed, &args.change, report, |row| {
+        Target::Replica(
+            TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
+            NodeId(row.broker),
+        )
     })
     .await
 }
@@ -169,20 +164,6 @@ fn locations(dirs: &LogDirs) -> BTreeMap<(NodeId, &TopicPartition, bool), (&str,
         }
     }
     locations
-}
-
-/// Adds the results of a broker to the report.
-fn add_results(
-    broker: NodeId,
-    results: impl IntoIterator<Item = (TopicPartition, Result<(), kr_client::Error>)>,
-    report: &mut Report<LogdirMoveRow>,
-) {
-    let target = |partition: &dyn Display, broker: i32| format!("{partition} on broker {broker}");
-    let results = results.into_iter().map(|(name, result)| (target(&name, broker.0), result));
-    report.record(results, |row| target(&format_args!("{}-{}", row.topic, row.partition), row.broker));
-    for row in report.items.iter_mut().filter(|row| row.broker == broker.0 && row.outcome != "is there") {
-        row.outcome = "started";
-    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! `kr partition leaders elect`: elects the preferred replica, or any live replica if no other is left.
+//! `kr partition leaders elect`: elects the preferred replica, or the most complete one that is left.
 //!
 //! Requests are sent only for partitions that need an election. The others are reported as unchanged.
 
@@ -8,10 +8,12 @@ use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
 use kr_collections::CollectMap as _;
-use kr_ops::change::NewLeader;
 use kr_ops::partition::election::{ExpectedResult, election_failure, leaders, predict_result};
+use kr_ops::reassign::order::most_complete_first;
+use kr_ops::send::Target;
 use kr_ops::topic::measure;
 use kr_text::whole::Whole;
+use kr_wire::ids::PartitionId;
 use serde::Deserialize;
 
 use super::selection::{PartitionSelection, SelectedPartitions};
@@ -34,7 +36,7 @@ pub struct ElectArgs {
     /// Elect the preferred leader: the first replica, if it is in sync
     #[arg(long)]
     preferred: bool,
-    /// Elect any live replica of partitions without a leader; records that only other replicas have are lost
+    /// Elect the most complete live replica of offline partitions; records that only others have are lost
     #[arg(long)]
     unclean: bool,
     /// Select all partitions that need an election
@@ -104,7 +106,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let client = context.client().await?;
     let mut report = Report::default();
     let named = select_partitions(args, context, &client, &mut report.failures).await?;
-    let (mut pending, mut planned) = (BTreeSet::new(), Vec::new());
+    let mut pending = Vec::new();
     for topic_partition in &named.partitions {
         let Some(partition) = named.partition(topic_partition) else { continue };
         let outlook = predict_result(election, partition);
@@ -118,36 +120,50 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
                 report.items.push(row(topic_partition, before, before, ElectionOutcome::Unchanged))
             }
             ExpectedResult::Elects(leader) => {
-                pending.insert(topic_partition.clone());
-                planned.push(NewLeader { partition: topic_partition.clone(), before, after: leader });
+                pending.push(topic_partition.clone());
+
                 report.items.push(row(topic_partition, before, leader, ElectionOutcome::Planned));
             }
             ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
         }
     }
-    let reviewed = change::review(context, Change::ElectLeaders(election, planned).into()).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let results = client.elect_leaders(election, Some(&pending)).await?;
-        let leaders = leaders(&client, &pending).await;
-        let mut results: BTreeMap<String, _> = results
-            .into_iter()
-            .map(|(topic_partition, result)| (topic_partition.to_string(), result))
-            .collect_map();
-        for row in report.items.iter_mut().filter(|row| row.outcome == ElectionOutcome::Planned) {
-            let name = row.name();
-            let error = results.get(&name).and_then(|result| result.as_ref().err());
-            row.outcome = ElectionOutcome::Elected;
-            if error.is_some_and(|error| error.code() == Some(ErrorCode::ELECTION_NOT_NEEDED)) {
-                row.outcome = ElectionOutcome::Unchanged;
-                results.remove(&name);
+    let moves =
+        if args.unclean { most_complete_first(&client, &named.topics, &pending).await } else { Vec::new() };
+    let mut known: BTreeMap<String, _> =
+        moves.iter().map(|one| (one.partition.to_string(), Some(one.to[0].0))).collect_map();
+    let mut changes = Vec::from_iter((!moves.is_empty()).then(|| Change::from(moves)));
+    changes.push(Change::ElectLeaders(election, pending.clone()));
+    let topics: BTreeSet<String> = pending.iter().map(|name| name.topic.to_string()).collect();
+    let reviewed = change::review(
+        context,
+        Intent { changes, targets: Some(Vec::from_iter(topics)), ..Intent::default() },
+    )
+    .await?;
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        let (needless, is_sent) =
+            (sent.accept(ErrorCode::ELECTION_NOT_NEEDED), sent.steps == reviewed.intent().changes.len());
+        report.items.retain_mut(|row| {
+            let target =
+                Target::Partition(TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)));
+            if row.outcome == ElectionOutcome::Planned && !args.change.dry_run {
+                row.outcome = if needless.contains(&target) {
+                    ElectionOutcome::Unchanged
+                } else {
+                    ElectionOutcome::Elected
+                };
             }
-            // Use the reported leader, even if it is unknown, instead of the expected one.
-            row.leader = leaders.get(&name).copied().flatten();
-        }
-        report.record(results, Item::name);
-        Ok(None)
+            row.outcome == ElectionOutcome::Unchanged || is_sent && sent.is_made(&target)
+        });
     })
-    .await
+    .await?;
+    if !args.change.dry_run && !pending.is_empty() {
+        known = leaders(&client, &pending.into_iter().collect()).await;
+    }
+    report
+        .items
+        .iter_mut()
+        .for_each(|row| row.leader = known.get(&row.name()).copied().unwrap_or(row.leader));
+    context.show(&report)
 }
 
 async fn select_partitions(

@@ -187,6 +187,7 @@ fn row(
         cluster.under_way.as_ref().and_then(|all| all.get(topic_partition)),
     );
     let facts = PartitionEvidence {
+        name: topic_partition.to_string(),
         replicas: now.iter().map(twice).collect(),
         between,
         min_isr: cluster

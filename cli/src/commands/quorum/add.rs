@@ -94,19 +94,11 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         voters,
         majority: voters / 2 + 1,
     };
-    let addition = Change::AddVoter {
-        id,
-        directory: row.directory_id.clone(),
-        endpoints: row.endpoints.clone(),
-        before: FaultTolerance::of(&quorum, None),
-    };
+    let addition = Change::AddVoter { id, directory, endpoints, before: FaultTolerance::of(&quorum, None) };
     let reviewed = change::review(context, addition.into()).await?;
-    let report = Report::of(vec![row]);
-    change::make(context, &reviewed, &args.change, report, async |_, _| {
-        client.add_voter(id, directory, &endpoints).await.map_err(super::explained)?;
-        Ok(None)
-    })
-    .await
+    let mut report = Report::of(vec![row]);
+    change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
+    context.show(&report)
 }
 
 /// Returns the metadata directory with which a controller replicates the log.

@@ -86,11 +86,7 @@ async fn require_dynamic(client: &Client, quorum: &QuorumStatus, action: &str) -
 }
 
 /// Adds a hint if the cluster does not support changes of voters.
-fn explained(error: kr_client::Error) -> CliError {
-    let is_static = error.code() == Some(kr_client::ErrorCode::UNSUPPORTED_VERSION);
-    let error = CliError::from(error);
-    if !is_static {
-        return error;
-    }
-    error.hint(NEEDS_KRAFT_VERSION)
+fn explained(error: CliError) -> CliError {
+    let is_static = Failure::of_command(&error).code == Some(kr_client::ErrorCode::UNSUPPORTED_VERSION.0);
+    if is_static { error.hint(NEEDS_KRAFT_VERSION) } else { error }
 }

@@ -70,20 +70,13 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         majority: left.majority(),
         following: left.current(),
     };
-    let report = Report::of(vec![row]);
-    let mut changes = vec![Change::RemoveVoter { id, is_leader: Some(id) == quorum.leader, after: left }];
+    let mut report = Report::of(vec![row]);
+    let mut changes =
+        vec![Change::RemoveVoter { id, directory, is_leader: Some(id) == quorum.leader, after: left }];
     changes.extend(args.unregister.then_some(Change::UnregisterController(id)));
     let action = Some(format!("remove voter {id}"));
     let intent = Intent { changes, action, is_unsafe: args.unsafe_majority, ..Intent::default() };
     let reviewed = change::review(context, intent).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        client.remove_voter(id, directory).await.map_err(super::explained)?;
-        if args.unregister
-            && let Err(error) = client.unregister_controller(id).await
-        {
-            report.failures.push(Failure::of(id.to_string(), &error));
-        }
-        Ok(None)
-    })
-    .await
+    change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
+    context.show(&report)
 }

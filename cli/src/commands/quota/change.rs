@@ -3,9 +3,10 @@
 use kr_client::admin::{
     CLIENT_KEYS, ConfigDetail, ConfigTarget, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues,
 };
-use kr_client::undo::{QuotaBefore, UndoData};
+use kr_client::undo::QuotaBefore;
 use kr_collections::CollectMap as _;
 use kr_kafka::quota::ENFORCE_QUOTAS;
+use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
@@ -150,7 +151,6 @@ async fn apply(
     edits: &QuotaEdits,
     change: ChangeArgs,
 ) -> Result<Exit, CliError> {
-    let client = context.client().await?;
     let row = |(key, value): (&String, &Option<f64>)| QuotaChangeRow {
         entity: entity::parts(entity),
         key: key.clone(),
@@ -159,21 +159,8 @@ async fn apply(
     };
     let rows: Vec<QuotaChangeRow> = edits.iter().map(row).collect();
     let quotas = changed_quotas(entity, &rows);
-    let reviewed = change::review(context, Change::SetQuotas(quotas.clone()).into()).await?;
-    let report = Report { applied: Some(!change.dry_run), ..Report::of(rows) };
-    if report.items.is_empty() {
-        return context.show(&report);
-    }
-    let changes = [(entity.clone(), edits.clone())];
-    change::make_or_validate(context, &reviewed, &change, report, async |report, validate_only| {
-        for (entity, result) in client.alter_quotas(&changes, validate_only).await? {
-            if let Err(error) = result {
-                report.fail(entity.to_string(), &error, |_| true);
-            }
-        }
-        Ok(Some(UndoData::Quotas { quotas: quotas.clone() }))
-    })
-    .await
+    let reviewed = change::review(context, Change::SetQuotas(quotas).into()).await?;
+    change::send_rows(context, &reviewed, &change, Report::of(rows), |_| Target::Quota(entity.clone())).await
 }
 
 fn changed_quotas(entity: &QuotaEntity, rows: &[QuotaChangeRow]) -> Vec<QuotaBefore> {

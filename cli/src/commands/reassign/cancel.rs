@@ -1,14 +1,13 @@
 //! `kr reassign cancel`: cancels reassignments in progress. New replicas are deleted, old ones remain.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use clap::ArgGroup;
+use kr_client::ErrorCode;
 use kr_client::admin::{Reassignment, TopicPartition};
-use kr_client::{Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_ops::reassign::active_throttles::find_throttles;
-use kr_ops::reassign::cancellation::predict_failures;
 use kr_ops::reassign::ids;
+use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 
 use super::files;
@@ -16,13 +15,16 @@ use crate::commands::prelude::*;
 
 /// Arguments of `kr reassign cancel`.
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("which").args(["file", "all"]).required(true)))]
+#[command(group(ArgGroup::new("which").args(["file", "all", "stalled"]).required(true)))]
 pub struct CancelArgs {
     /// Cancel the reassignments of this plan; `-` reads it from standard input
     file: Option<String>,
     /// Cancel all running reassignments
     #[arg(long)]
     all: bool,
+    /// Cancel those that add a replica on a broker that is down
+    #[arg(long)]
+    stalled: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -58,41 +60,32 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     if let Some(chosen) = &chosen {
         under_way.retain(|name, _| chosen.contains_key(name));
     }
+    if args.stalled {
+        let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
+        under_way.retain(|_, moving| moving.adding.iter().any(|id| !live.contains(id)));
+    }
     let row = |(name, moving): (&TopicPartition, &Reassignment)| CancelledMoveRow {
         topic: name.topic.to_string(),
         partition: name.partition.0,
         dropped: ids(&moving.adding),
         kept: ids(&moving.origin()),
     };
-    let mut report = Report {
-        items: under_way.iter().map(row).collect::<Vec<_>>(),
-        failures: Vec::new(),
-        applied: Some(!args.change.dry_run),
-    };
-    if under_way.is_empty() {
-        return context.show(&report);
-    }
     let reviewed = change::review(context, Change::CancelMoves(under_way.clone()).into()).await?;
-    if args.change.dry_run {
-        report.record(predict_failures(&client, &under_way).await?, Item::name);
-    }
-    change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-        let wanted: BTreeMap<_, _> = under_way.keys().map(|name| (name.clone(), None)).collect_map();
-        let results = client.alter_reassignments(&wanted).await?.into_iter();
-        let mut results: Vec<_> = results.map(|(name, result)| (name.to_string(), result)).collect();
-        let is_finished = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
-        let finished = results.extract_if(.., |(_, result)| result.as_ref().is_err_and(is_finished));
-        let finished: BTreeSet<String> = finished.map(|(name, _)| name).collect();
-        for name in &finished {
-            context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
-        }
-        report.items.retain(|row| !finished.contains(&row.name()));
-        report.record(results, Item::name);
-        Ok(None)
+    let (mut report, mut finished) = (Report::default(), BTreeSet::new());
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        finished = sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+        report.items = under_way
+            .iter()
+            .filter(|(name, _)| sent.is_made(&Target::Partition((*name).clone())))
+            .map(row)
+            .collect();
     })
     .await?;
+    for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
+        context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
+    }
     let is_throttled = async || find_throttles(&client).await.is_ok_and(|(found, _)| !found.is_empty());
-    if !args.change.dry_run && is_throttled().await {
+    if !args.change.dry_run && !under_way.is_empty() && is_throttled().await {
         context.note("replication is still throttled; see `kr throttle list`");
     }
     context.show(&report)

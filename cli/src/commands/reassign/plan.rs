@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::cost::CostSummary;
 use kr_ops::reassign::plan::{self, Move, PlanCluster, PlanError, cost, write_file};
 use kr_ops::reassign::plan_cluster;
@@ -230,17 +229,14 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
-    let planned = ReplicaMoves { moves: moves.clone(), ..ReplicaMoves::default() };
-    change::preview(context, Change::MoveReplicas(planned)).await?;
+    let failures = plan_cluster::without_offline(&client, &mut moves);
+    change::preview(context, moves.clone().into()).await?;
     if let Some(path) = &options.out {
-        let lists = moves.iter().map(|change| (&change.partition, change.to.as_slice()));
-        if moves.is_empty() {
-            context.note("nothing to move; no plan was written");
-        } else {
-            files::write(path, &write_file(lists), context)?;
-        }
+        // An empty plan replaces the file too, so that nobody runs an earlier one by mistake.
+        files::write(path, &write_file(&moves), context)?;
         if path == "-" {
-            return Ok(Exit::DONE);
+            context.print_failures(&failures);
+            return Ok(Exit::of(&Report { failures, ..Report::of(vec![()]) }));
         }
     }
     let costs = CostSummary::from(&cost(&moves));
@@ -249,10 +245,10 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
         moves: moves.iter().map(MoveRow::from).collect(),
         seconds_at_throttle: options.throttle.and_then(|rate| costs.seconds_at(rate)),
         cost: costs,
-        file: options.out.clone().filter(|_| !moves.is_empty()),
+        file: options.out.clone(),
     };
-    let is_written = view.file.clone();
-    let exit = context.show(&Report::of(vec![view]))?;
+    let is_written = view.file.clone().filter(|_| !moves.is_empty());
+    let exit = context.show(&Report { failures, ..Report::of(vec![view]) })?;
     match is_written {
         Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(&path))),
         None if !moves.is_empty() => context.note("save it with --out FILE"),

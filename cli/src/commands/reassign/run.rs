@@ -8,17 +8,16 @@ use std::time::Duration;
 use kr_client::admin::Listing;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
-use kr_ops::reassign::execution::PlanExecution;
 use kr_ops::reassign::plan::Move;
-use kr_ops::reassign::requested::{check, check_directories, directories, done_before, remaining_moves};
+use kr_ops::reassign::requested::{check, check_directories, done_before, remaining_moves};
 use kr_ops::reassign::{ids, plan_cluster};
+use kr_ops::send::Target;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 use kr_text::size::parse_bytes;
 
 use super::files;
 use crate::commands::prelude::*;
-use crate::reassignment;
 
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run
@@ -49,6 +48,9 @@ pub struct RunArgs {
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
     interval: Duration,
+    /// Run a plan that is out of date, or that endangers the records of an offline partition
+    #[arg(long = "unsafe")]
+    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -124,36 +126,24 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     report
         .items
         .extend(done_before(&wanted, &moves).map(|change| ReassignmentRow::of(&change, "was already done")));
-    if moves.is_empty() {
-        return context.show(&report);
-    }
-    let planned = ReplicaMoves {
+    let step = ReplicaMoves {
         moves: moves.clone(),
-        throttle: args.throttle,
-        moves_directories: directories(&wanted).next().is_some(),
-        throttles_directories: args.directory_throttle.is_some(),
+        how: args.execution_options(),
+        requested: wanted,
+        ..ReplicaMoves::default()
     };
-    let reviewed = change::review(context, Change::MoveReplicas(planned).into()).await?;
-    let is_made =
-        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-            let environment = &reassignment::environment(&client, context);
-            let how = args.execution_options();
-            let work = PlanExecution {
-                how,
-                client: &client,
-                moves: &moves,
-                plan_cluster: &plan_cluster,
-                environment,
-            };
-            let moved = work.carry_out(&wanted, context).await?;
-            let outcome = if args.no_wait { "started" } else { "done" };
-            report.items.extend(moved.items.iter().map(|change| ReassignmentRow::of(change, outcome)));
-            report.failures.extend(moved.failures);
-            Ok(None)
-        })
-        .await?;
-    if !is_made {
-        report.items.extend(moves.iter().map(|change| ReassignmentRow::of(change, "would be moved")));
-    }
+    let reviewed =
+        change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
+            .await?;
+    let outcome = match args.no_wait {
+        _ if args.change.dry_run => "would be moved",
+        true => "started",
+        false => "done",
+    };
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
+        report.items.extend(made.map(|one| ReassignmentRow::of(one, outcome)));
+    })
+    .await?;
     context.show(&report)
 }

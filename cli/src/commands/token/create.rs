@@ -74,25 +74,22 @@ published!(TokenCreateRow, "token create");
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let lifetime = lifetime_ms(args.max_lifetime.or(args.max_life_time_period))?;
     let client = context.client().await?;
-    let reviewed =
-        change::review(context, Change::CreateToken(args.owner.as_ref().map(ToString::to_string)).into())
-            .await?;
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
-    let is_made =
-        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-            let token = client.create_token(args.owner.as_ref(), &args.renewers, lifetime).await?;
-            warn_if_capped(lifetime, Some(token.max_ms.saturating_sub(token.issued_ms)), context);
-            let hmac = Some(STANDARD.encode(&token.hmac));
-            report.items.push(TokenCreateRow { token: Some(TokenRow::of(&token)), hmac });
-            Ok(None)
-        })
-        .await?;
-    if !is_made {
-        // This fails like the creation if tokens are disabled or not allowed on this connection.
-        client.list_tokens(None).await?;
-        warn_if_capped(lifetime, broker_number(&client, MAX_LIFETIME).await, context);
-        report.items.push(TokenCreateRow { token: None, hmac: None });
-    }
+    let step = Change::CreateToken {
+        owner: args.owner.clone(),
+        renewers: args.renewers.clone(),
+        lifetime_ms: lifetime,
+    };
+    let (reviewed, mut report) = (change::review(context, step.into()).await?, Report::default());
+    let token = change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await?.token;
+    let allowed = match &token {
+        Some(token) => Some(token.max_ms.saturating_sub(token.issued_ms)),
+        None => broker_number(&client, MAX_LIFETIME).await,
+    };
+    warn_if_capped(lifetime, allowed, context);
+    report.items.push(TokenCreateRow {
+        token: token.as_ref().map(TokenRow::of),
+        hmac: token.map(|token| STANDARD.encode(&token.hmac)),
+    });
     context.show(&report)
 }
 

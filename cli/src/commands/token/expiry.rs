@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
 use kr_collections::CollectMap as _;
+use kr_ops::change::Token;
 use kr_ops::observer::warn_each;
 use kr_ops::topic::measure::broker_number;
 use kr_text::duration::{parse_duration, parse_milliseconds};
@@ -128,31 +129,24 @@ async fn run(
         return context.show(&report);
     }
     let client = context.client().await?;
-    let ids = found.iter().map(|token| token.id.clone()).collect();
+    let all = found.iter().map(|token| Token { id: token.id.clone(), hmac: token.hmac.to_vec() }).collect();
     let step = match expiry {
-        ExpiryChange::Renew(_) => Change::RenewTokens(ids),
-        ExpiryChange::Expire(_) => Change::ExpireTokens(ids),
+        ExpiryChange::Renew(period) => Change::RenewTokens(all, period),
+        ExpiryChange::Expire(after) => Change::ExpireTokens(all, after),
     };
-    let reviewed = change::review(context, step.into()).await?;
-    let is_made = change::carry_out(context, &reviewed, &change, &mut report, async |context, report| {
-        for token in &found {
-            let now_ms = Timestamp::now().as_millisecond();
-            let changed = match expiry {
-                ExpiryChange::Renew(period) => client.renew_token(&token.hmac, period).await,
-                ExpiryChange::Expire(after) => client.expire_token(&token.hmac, after).await,
-            };
-            match changed {
-                Ok(expires_ms) => {
-                    warn_each(context, expiry.warning(token, now_ms, expires_ms));
-                    report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
-                }
-                Err(error) => report.failures.push(Failure::of(token.id.clone().unwrap_or_default(), &error)),
-            }
+    let (reviewed, now_ms, mut warnings) =
+        (change::review(context, step.into()).await?, Timestamp::now().as_millisecond(), Vec::new());
+    change::send(context, &reviewed, &change, &mut report, |report, sent| {
+        for (token, expires_ms) in
+            found.iter().filter_map(|token| Some((token, *sent.expiries_ms.get(&token.id)?)))
+        {
+            warnings.extend(expiry.warning(token, now_ms, expires_ms));
+            report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
         }
-        Ok(None)
     })
     .await?;
-    if !is_made {
+    warn_each(context, warnings);
+    if change.dry_run {
         predict(&client, &found, expiry, &mut report, context).await;
     }
     context.show(&report)

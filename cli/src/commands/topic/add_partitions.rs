@@ -1,8 +1,8 @@
 //! `kr topic add-partitions`: adds partitions. It first warns that they cannot be removed, and that keys move to other
 //! partitions.
 
-use kr_client::admin::NewPartitions;
 use kr_ops::change::PartitionIncrease;
+use kr_ops::send::Target;
 
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
@@ -91,18 +91,13 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     if wanted == before {
         return context.show(&report);
     }
-    let increase =
-        PartitionIncrease { topic: topic.name.clone(), before, after: wanted, follows_moves: false };
+    let increase = PartitionIncrease {
+        topic: topic.name.clone(),
+        before,
+        after: wanted,
+        follows_moves: false,
+        assignments,
+    };
     let reviewed = change::review(context, Change::AddPartitions(vec![increase]).into()).await?;
-    let more = NewPartitions { name: topic.name.clone(), count: args.count, assignments };
-    change::make_or_validate(context, &reviewed, &args.change, report, async |report, validate_only| {
-        for (name, result) in client.add_partitions(std::slice::from_ref(&more), validate_only).await? {
-            if let Err(error) = result {
-                report.fail(name, &error, |_| true);
-            }
-        }
-        // Partitions cannot be removed, so there is no undo.
-        Ok(None)
-    })
-    .await
+    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Topic(row.name.clone())).await
 }

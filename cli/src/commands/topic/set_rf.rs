@@ -9,16 +9,16 @@ use std::collections::BTreeSet;
 
 use kr_client::cluster_view::Topic;
 use kr_ops::change::ReplicaMoves;
-use kr_ops::reassign::execution::run_throttled;
-use kr_ops::reassign::execution::{start_reassignments, undo_data};
+use kr_ops::reassign::execution::ExecutionOptions;
 use kr_ops::reassign::plan::{Move, replication};
 use kr_ops::reassign::plan_cluster;
+use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::reassignment::{self, BalanceArg};
+use crate::reassignment::BalanceArg;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -115,7 +115,11 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
             .hint("list the brokers with `kr broker list`")
     })?;
     let topics: BTreeSet<String> = moves.iter().map(|change| change.partition.topic.to_string()).collect();
-    let planned = ReplicaMoves { moves: moves.clone(), throttle: args.throttle, ..ReplicaMoves::default() };
+    let planned = ReplicaMoves {
+        moves: moves.clone(),
+        how: ExecutionOptions::with(args.throttle),
+        ..ReplicaMoves::default()
+    };
     let intent = Intent {
         action: Some(format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica"))),
         targets: Some(Vec::from_iter(topics)),
@@ -127,26 +131,16 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         None => "started",
         Some(_) => "done",
     };
-    report.items = moves.iter().map(|change| ReplicationFactorRow::of(change, outcome)).collect();
-    change::make(context, &reviewed, &args.change, report, async |context, report| {
-        let failures = match args.throttle {
-            None => start_reassignments(&client, &moves).await?,
-            Some(rate) => {
-                let environment = reassignment::environment(&client, context);
-                run_throttled(&client, &moves, &plan_cluster, rate, &environment, context).await?
-            }
-        };
-        let failed: BTreeSet<&str> = failures.iter().map(|failure| failure.target.as_str()).collect();
-        report.items.retain(|row| !failed.contains(row.name().as_str()));
-        let done: Vec<&Move> =
-            moves.iter().filter(|change| !failed.contains(change.partition.to_string().as_str())).collect();
-        report.failures.extend(failures);
-        if args.throttle.is_none() && done.iter().any(|change| change.adding().next().is_some()) {
-            context.note("new replicas are being copied; follow the progress with `kr reassign status`");
-        }
-        Ok(Some(undo_data(done)))
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
+        report.items = made.map(|one| ReplicationFactorRow::of(one, outcome)).collect();
     })
-    .await
+    .await?;
+    if !is_dry_run && args.throttle.is_none() && report.items.iter().any(|row| row.to.len() > row.from.len())
+    {
+        context.note("new replicas are being copied; follow the progress with `kr reassign status`");
+    }
+    context.show(&report)
 }
 
 async fn select_topics(

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::admin::{OpenTransaction, TopicPartition};
+use kr_ops::send::Target;
 use kr_ops::topic::partition_set::parse_partition;
 
 use crate::commands::prelude::*;
@@ -92,6 +93,8 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         start_offset: args.start_offset,
         reason: open.hang_reason().map(|reason| reason.name()),
     };
-    let send = client.abort_transaction(topic_partition, &open.producer);
-    change::make_one(context, &reviewed, &args.change, row, topic_partition.to_string(), send).await
+    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |row| {
+        Target::Transaction(topic_partition.clone(), row.producer_id)
+    })
+    .await
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, OpenTransaction, TopicPartition, TransactionVerdict};
+use kr_ops::send::Target;
 use kr_ops::topic::measure::all_partitions;
 use kr_text::duration::{parse_duration, parse_minutes};
 use kr_wire::fetch::IsolationLevel;
@@ -93,14 +94,11 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     }
     report.applied = Some(!args.change.dry_run);
     let reviewed = change::review(context, Change::AbortTransactions(hung.clone()).into()).await?;
-    change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         for (open, row) in hung.iter().zip(&mut report.items) {
-            match client.abort_transaction(&open.topic_partition, &open.producer).await {
-                Ok(()) => row.aborted = true,
-                Err(error) => report.failures.push(Failure::of(open.topic_partition.to_string(), &error)),
-            }
+            row.aborted = !args.change.dry_run
+                && sent.is_made(&Target::Transaction(open.topic_partition.clone(), open.producer.id));
         }
-        Ok(None)
     })
     .await?;
     let exit = context.show(&report)?;

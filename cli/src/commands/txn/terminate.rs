@@ -2,6 +2,7 @@
 //! also fences the producer, even if its process cannot be stopped.
 
 use kr_client::admin::{Listing, TransactionDescription, is_open_transaction};
+use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
@@ -92,8 +93,10 @@ pub async fn run(args: &TerminateArgs, context: &mut Context) -> Result<Exit, Cl
         partitions: row.partitions.clone(),
     };
     let reviewed = change::review(context, fence.into()).await?;
-    let send = client.terminate_transaction(&args.id);
-    change::make_one(context, &reviewed, &args.change, row, &args.id, send).await
+    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |row| {
+        Target::Named(row.id.clone())
+    })
+    .await
 }
 
 #[cfg(test)]

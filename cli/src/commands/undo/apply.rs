@@ -1,6 +1,8 @@
 //! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
 
+use kr_client::ErrorCode;
 use kr_client::journal::JournalEntry;
+use kr_client::journal::Outcome;
 use kr_client::undo::{RegistryChange, UndoData};
 use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
@@ -81,7 +83,18 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 
 /// Runs `kr undo apply`.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change(&args.id, entries(context)?)?;
+    let all = entries(context)?;
+    let rejected = all.last().filter(|last| {
+        args.id == "last" && last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed)
+    });
+    let rejected = rejected.map(|last| last.begun.action.clone());
+    let entry = find_change(&args.id, all)?;
+    if let Some(action) = rejected {
+        context.warn(&format!(
+            "warning: the last change has failed ({action}), so this undoes an earlier one ({})",
+            entry.begun.action
+        ));
+    }
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
         let selected = select_registry(&entry, urls, context)?;
@@ -98,29 +111,19 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     let Leftovers { permanent, replaced_topics } = leftovers::read(&client, &entry, &undo, context).await?;
     let intent =
         Intent { is_unsafe: args.anyway, ..intent::of_parts(&client, &entry, &parts, context).await? };
-    let moves_replicas = intent.changes.iter().any(|change| matches!(change, Change::MoveReplicas(_)));
+    let copies = intent.changes.iter().any(|change| matches!(change, Change::MoveReplicas(step) if step.moves.iter().any(|one| one.adding().next().is_some())));
     let reviewed = change::review(context, intent).await?;
-    let undone = Some(entry.id.as_str());
-    let is_made = change::undo_change(
-        context,
-        &reviewed,
-        &args.change,
-        undone,
-        &mut report,
-        async |context, report| {
-            parts::send(&client, &parts, false, report, context).await?;
-            // The change stays open, so that a later undo can restore these topics.
-            report.failures.extend(replaced_topics.iter().cloned());
-            if moves_replicas && !report.items.is_empty() {
-                context.note("replicas are being copied; follow the progress with `kr reassign status`");
-            }
-            Ok(parts::reverse(&undo, &parts))
-        },
-    )
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+        report.items = parts::restored(&parts, sent);
+        // The change stays open, so that a later undo can restore these topics.
+        report.failures.extend(replaced_topics.iter().cloned());
+    })
     .await?;
-    if !is_made {
-        parts::send(&client, &parts, true, &mut report, context).await?;
-        report.failures.extend(replaced_topics);
+    if args.change.dry_run {
+        parts::reject_active_groups(&client, &undo, &mut report).await;
+    } else if copies && !report.items.is_empty() {
+        context.note("replicas are being copied; follow the progress with `kr reassign status`");
     }
     report.failures.extend(permanent);
     print(report, context)
@@ -156,7 +159,7 @@ async fn apply_to_registry(
     }
     let reviewed = change::review(context, intent::of_registry(entry, changes)).await?;
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    change::undo_change(context, &reviewed, &args.change, Some(&entry.id), &mut report, async |_, report| {
+    change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
         registry::send(selected, changes, report).await.map(|()| None)
     })
     .await?;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{AclFilter, CredentialChange};
+use kr_client::admin::AclFilter;
 use kr_kafka::scram::ScramMechanism;
+use kr_ops::send::Target;
 
 use super::Mechanism;
 use crate::args::LockoutArgs;
@@ -82,11 +83,5 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let intent =
         Intent { is_unsafe: args.lockout.is_unsafe, ..Change::DeleteCredentials(credentials).into() };
     let reviewed = change::review(context, intent).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let change = |row: &UserDeleteRow| (row.name.clone(), CredentialChange::Delete(row.what));
-        let changes: Vec<_> = report.items.iter().map(change).collect();
-        report.record(client.alter_users(&changes).await?, |row| row.name.clone());
-        Ok(None)
-    })
-    .await
+    change::send_rows(context, &reviewed, &args.change, report, |row| Target::User(row.name.clone())).await
 }

@@ -1,16 +1,13 @@
 //! `kr user set`: salts a password locally and sends only the hash to the cluster. Passwords are not accepted as
 //! arguments.
 
-use std::num::NonZeroU32;
-
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kr_client::ErrorCode;
-use kr_client::admin::{CredentialChange, ScramCredential};
+use kr_client::admin::ScramCredential;
 use kr_client::options::Secret;
 use kr_kafka::scram::ScramMechanism;
 use kr_ops::change::{NewCredential, Password};
-use kr_ops::credentials::new_credential;
 
 use super::Mechanism;
 use crate::commands::prelude::*;
@@ -100,19 +97,14 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         user: args.name.clone(),
         mechanism: *mechanism,
         replaces: row.replaced,
+        iterations: args.iterations,
         password: Password::Known(Secret::new(password.clone())),
     };
     let credentials = mechanisms.iter().zip(&rows).map(credential).collect();
     let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::of(rows) };
-    change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
-        let changes = changes(args, &mechanisms, &password)?;
-        for (name, result) in client.alter_users(&changes).await? {
-            if let Err(error) = result {
-                report.fail(name, &error, |_| true);
-            }
-        }
-        Ok(None)
+    let mut report = Report::of(rows);
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items.retain(|_| sent.failures.is_empty())
     })
     .await?;
     let exit = context.show(&report)?;
@@ -157,16 +149,4 @@ fn password(args: &SetArgs, context: &mut Context) -> Result<String, CliError> {
         return Err(CliError::usage("the password is empty"));
     }
     Ok(password)
-}
-
-fn changes(
-    args: &SetArgs,
-    mechanisms: &[ScramMechanism],
-    password: &str,
-) -> Result<Vec<(String, CredentialChange)>, CliError> {
-    let iterations = NonZeroU32::new(args.iterations).ok_or_else(|| CliError::usage("no iterations"))?;
-    let change = |mechanism: &ScramMechanism| {
-        Some((args.name.clone(), new_credential(*mechanism, password, iterations)?))
-    };
-    Ok(mechanisms.iter().filter_map(change).collect())
 }

@@ -323,7 +323,7 @@ fn target_equals_the_committed_source_and_groups_continue_under_random_faults() 
     let [source, target] = ["old", "new"].map(|name| {
         let up =
             user.item(&words(&format!("dev up -d --port 0 --name {name} --set log.cleaner.backoff.ms=50")));
-        let mut options = Options::default();
+        let mut options = Options::unguarded();
         options
             .set_bootstrap(
                 &up["bootstrap_servers"].as_str().unwrap().split(',').map(str::to_owned).collect::<Vec<_>>(),

@@ -5,7 +5,7 @@ use kr_wire::compression::Codec;
 
 use super::Fixture;
 
-const TOO_FEW_REPLICAS: &str = "fewer than min.insync.replicas=";
+const TOO_FEW_REPLICAS: &str = "fewer replicas than min.insync.replicas";
 
 fn with_min_isr(value: &str) -> Fixture {
     let desk = Fixture::with("");
@@ -54,7 +54,7 @@ fn every_way_to_a_single_replica_warns_and_asks() {
         for (more, code) in [(" --dry-run", 0), ("", 6)] {
             let ran = desk.line(&format!("{line}{more}"));
             assert_eq!(ran.code, code, "{line}: {}", ran.page());
-            for warning in [TOO_FEW_REPLICAS, "3 partitions would have a single replica"] {
+            for warning in [TOO_FEW_REPLICAS, "topic with one replica"] {
                 assert!(ran.stderr.contains(warning), "{line}: {}", ran.page());
             }
         }
@@ -116,7 +116,7 @@ fn trim_names_the_groups_that_lose_unread_records() {
     desk.cluster.state().partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
     desk.commit("billing", "orders", 0, 1);
     desk.commit("audit", "orders", 0, 3);
-    let ran = desk.line("topic trim orders --to end --dry-run");
+    let ran = desk.line("topic trim orders --to end --dry-run -q");
     assert_eq!(ran.stderr, "warning: group \"billing\" loses up to 2 records that it has not read\n");
 }
 

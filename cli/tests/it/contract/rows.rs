@@ -153,6 +153,7 @@ pub const ROWS: &[Row] = &[
     row("broker config set", Changes, "1 log.cleaner.threads=2", "", ""),
     row("broker config subtract", Changes, "1 log.cleanup.policy=delete", "", ""),
     row("broker config unset", Changes, "1 log.cleaner.threads", "", ""),
+    row("broker demote", Changes, "3", "", ""),
     row("broker describe", Reads, "1", "1 9", "9"),
     row("broker list", Reads, "", "", ""),
     row("broker logger list", Reads, "1", "", ""),

@@ -279,7 +279,7 @@ fn text(path: &Path) -> String {
 
 /// Returns the options with which the commands of `kr dev` connect to a running cluster as the administrator.
 pub fn admin_options(cluster_dir: &ClusterDir, state: &State) -> Result<Options, UpError> {
-    let mut options = Options { client_id: "kr-dev".to_owned(), ..Options::default() };
+    let mut options = Options { client_id: "kr-dev".to_owned(), ..Options::unguarded() };
     let mut properties = vec![("bootstrap.servers", state.bootstrap())];
     properties.extend(address_map(state));
     if let Some(login) = Login::read(cluster_dir, state, ADMIN)? {

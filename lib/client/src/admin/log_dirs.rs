@@ -27,6 +27,8 @@ pub struct LogDir {
     pub total_bytes: Option<i64>,
     /// Free space on the volume in bytes; absent before Kafka 3.3.
     pub usable_bytes: Option<i64>,
+    /// True if it takes no new replicas (KIP-1066).
+    pub is_cordoned: bool,
     /// Replicas in the directory.
     pub replicas: Vec<LogDirReplica>,
 }
@@ -95,6 +97,7 @@ impl Client {
             });
             LogDir {
                 failure: failure.err(),
+                is_cordoned: result.is_cordoned,
                 total_bytes: Some(result.total_bytes).filter(|bytes| *bytes >= 0),
                 usable_bytes: Some(result.usable_bytes).filter(|bytes| *bytes >= 0),
                 replicas: replicas.collect(),

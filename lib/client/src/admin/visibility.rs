@@ -183,6 +183,18 @@ impl Client {
         self.visibility().unread.entry(subject).or_insert(reason);
     }
 
+    /// Runs requests whose answers are optional, and forgets what they could not read. No others may run meanwhile.
+    pub async fn without_gaps<T>(&self, requests: impl Future<Output = T>) -> T {
+        let before = {
+            let gaps = self.visibility();
+            (gaps.unread.clone(), gaps.used.clone(), gaps.denied.clone())
+        };
+        let answer = requests.await;
+        let gaps = &mut *self.visibility();
+        (gaps.unread, gaps.used, gaps.denied) = before;
+        answer
+    }
+
     /// Returns the gaps in the data that this client has read since the last call. Sends no request.
     pub fn take_hidden(&self) -> Vec<Hidden> {
         let outdated = self.outdated();

@@ -99,13 +99,18 @@ impl Default for Options {
             retry_backoff: Duration::from_millis(50),
             retry_backoff_max: Duration::from_secs(1),
             frame_max_bytes: 128 * 1024 * 1024,
-            guard: Arc::new(Guard::open()),
+            guard: Arc::default(),
             tap: None,
         }
     }
 }
 
 impl Options {
+    /// Returns the defaults with a guard that allows every change, for a program that has started the cluster itself.
+    pub fn unguarded() -> Self {
+        Self { guard: Arc::new(Guard::open()), ..Self::default() }
+    }
+
     /// Replaces the bootstrap servers.
     pub fn set_bootstrap<T: AsRef<str>>(&mut self, servers: &[T]) -> Result<(), OptionsError> {
         let addresses: Result<Vec<Address>, _> = servers

@@ -64,7 +64,7 @@ async fn slow_response_times_out_at_the_deadline() {
 async fn slow_response_fails_early_without_a_retry() {
     let cluster = FakeCluster::start(1);
     cluster.state().add_topic("orders", 3);
-    let client = Client::connect(Options { bootstrap: options(&cluster).bootstrap, ..Options::default() });
+    let client = Client::connect(Options { bootstrap: options(&cluster).bootstrap, ..Options::unguarded() });
     let client = client.await.unwrap();
     cluster.twist(|_, answer| Reply::Drip(answer));
     let began = Instant::now();

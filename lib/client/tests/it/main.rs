@@ -22,7 +22,7 @@ fn options(cluster: &FakeCluster) -> Options {
         request_timeout: Duration::from_secs(1),
         connect_timeout: Duration::from_secs(1),
         retry_backoff: Duration::from_millis(5),
-        ..Options::default()
+        ..Options::unguarded()
     };
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     options

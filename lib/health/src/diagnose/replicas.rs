@@ -92,6 +92,28 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         causes.push(cause);
     }
     causes.extend(unclean_elections(facts));
+    for cause in causes.iter_mut().filter(|cause| cause.kind == CauseKind::BrokerDown) {
+        cause.next.extend(without_broker(facts, cause).map(|step| format!("if it will not return, {step}")));
+    }
+}
+
+/// Returns the next step of the recovery from a lost broker. Its replicas are replaced last: an offline partition cannot
+/// be copied, and a move onto the broker never ends.
+fn without_broker(facts: &Facts, cause: &Cause) -> Option<String> {
+    let id = cause.scope.nodes.first().filter(|_| !cause.scope.partitions.is_empty())?;
+    let offline = facts
+        .partitions()
+        .find(|(_, partition)| partition.leader.is_none() && partition.replicas.contains(id));
+    Some(match offline {
+        Some((topic, at)) => format!(
+            "see what is left: `kr partition explain {}`",
+            operand(&format!("{}-{}", topic.name, at.id))
+        ),
+        None if cause.effects.stalled_reassignments > 0 => {
+            "cancel the moves onto it: `kr reassign cancel --stalled`".to_owned()
+        }
+        None => format!("replace its replicas: `kr reassign plan drain {id} --out plan.json`"),
+    })
 }
 
 impl JudgedPartition<'_> {

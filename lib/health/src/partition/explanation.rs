@@ -118,6 +118,8 @@ impl ReplicaObservations {
 /// Data from which the causes are derived.
 #[derive(Clone, Debug, Default)]
 pub struct PartitionEvidence {
+    /// Name of the partition.
+    pub name: String,
     /// Replicas, preferred leader first.
     pub replicas: Vec<ReplicaObservations>,
     /// Time between the two observations.
@@ -238,8 +240,10 @@ impl PartitionEvidence {
             State::Leaderless => {
                 for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
                     add(Confidence::Likely, None, finding.next());
-                    if let Some(advice) = finding.last_resort() {
-                        add(Confidence::Likely, None, advice.to_owned());
+                    if let Some(advice) = finding.last_resort(&self.name) {
+                        let rows: Vec<_> = self.replicas.iter().map(|replica| replica.now.clone()).collect();
+                        add(Confidence::Certain, None, super::describe_survivors(&rows).unwrap_or_default());
+                        add(Confidence::Likely, None, advice);
                     }
                 }
             }
@@ -369,7 +373,7 @@ mod tests {
         let lines = findings(&facts);
         assert!(lines[0].starts_with("certain: no replica that can lead is available (1)"), "{lines:?}");
         assert!(lines.iter().any(|line| line == "likely: bring broker 1 back"), "{lines:?}");
-        assert!(lines.iter().any(|line| line.contains("elect an unclean leader")), "{lines:?}");
+        assert!(lines.iter().any(|line| line.contains("elect --unclean")), "{lines:?}");
         facts.replicas[0].now.in_sync = false;
         facts.eligible = Some(vec![NodeId(2)]);
         assert!(findings(&facts)[0].contains("broker 2 can lead without data loss"));

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use kr_collections::OrderBy as _;
 use kr_text::count::counted;
+use kr_text::shell::operand;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
@@ -301,11 +302,11 @@ impl PartitionFinding {
     }
 
     /// Returns the advice to elect an unclean leader, if that is possible and no clean election is due.
-    pub fn last_resort(&self) -> Option<&'static str> {
+    pub fn last_resort(&self, partition: &str) -> Option<String> {
         let Reason::NoLeader(candidates) = &self.cause else { return None };
         let is_stuck = candidates.complete(&candidates.available).is_empty();
         (is_stuck && !candidates.available.is_empty())
-            .then_some("only as a last resort: elect an unclean leader, which can lose records")
+            .then(|| format!("only as a last resort, elect the most complete replica, which can lose records: `kr partition leaders elect --unclean {}`", operand(partition)))
     }
 }
 
@@ -370,9 +371,15 @@ mod tests {
             first.describe(),
             "no replica that can lead is available (1); after a crash, it may lack records that were not flushed"
         );
-        assert_eq!((first.next().as_str(), first.last_resort().is_some()), ("bring broker 1 back", true));
+        assert_eq!(
+            (first.next().as_str(), first.last_resort("t-0").is_some()),
+            ("bring broker 1 back", true)
+        );
         let first = offline(&[], Some(&[2, 3]), &[], &[]).remove(0);
-        assert_eq!((first.next().as_str(), first.last_resort()), ("bring one of brokers 2,3 back", None));
+        assert_eq!(
+            (first.next().as_str(), first.last_resort("t-0")),
+            ("bring one of brokers 2,3 back", None)
+        );
         let first = offline(&[], Some(&[2]), &[2], &[]).remove(0);
         assert_eq!(first.describe(), "broker 2 can lead without data loss: an election is due");
         let next = offline(&[], Some(&[]), &[2], &[])[0].next();

@@ -3,7 +3,9 @@
 mod explanation;
 mod finding;
 mod replication;
+mod survivors;
 
 pub use explanation::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
 pub use finding::{BrokerState, Candidates, Confidence, PartitionFinding, Reason, ReplicaFacts, findings};
 pub use replication::{AddedReplicas, MinIsr, Replication};
+pub use survivors::{describe_survivors, most_complete};

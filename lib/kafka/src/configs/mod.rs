@@ -16,3 +16,17 @@ pub use topic_keys::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
 pub fn topic_key(name: &str) -> Option<&'static Key> {
     TOPIC_KEYS.iter().find(|key| key.name == name)
 }
+
+/// Returns the value of a topic or broker config as Kafka reads it (`ConfigDef.parseType`). Other values stay as they are.
+pub fn normal_form(key: &str, value: &str) -> String {
+    let trimmed = value.trim_matches(|letter| letter <= ' ');
+    match topic_key(key).or_else(|| broker_key(key)).map(|key| key.kind) {
+        None | Some(Kind::Password) => value.to_owned(),
+        Some(Kind::Boolean) => trimmed.to_ascii_lowercase(),
+        Some(Kind::Int | Kind::Short | Kind::Long) => {
+            trimmed.parse().map_or(value.to_owned(), |number: i64| number.to_string())
+        }
+        Some(Kind::List) => list(trimmed).collect::<Vec<_>>().join(","),
+        Some(Kind::String | Kind::Class | Kind::Double) => trimmed.to_owned(),
+    }
+}

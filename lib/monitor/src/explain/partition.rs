@@ -127,7 +127,7 @@ fn cause(
         next: vec![finding.next()],
     };
     match (rule, finding.broker) {
-        ("R1", _) => explanation.next.extend(finding.last_resort().map(str::to_owned)),
+        ("R1", _) => explanation.next.extend(finding.last_resort(&topic_partition.to_string())),
         ("R2", Some(id)) => {
             if let Some((_, follows)) = reach_of(cluster, id) {
                 explanation.conclusion = format!("{}; {follows}", explanation.conclusion);

@@ -159,7 +159,7 @@ fn start(log: fn() -> bytes::Bytes, tells_where: bool) -> (FakeCluster, Arc<Atom
 
 /// Starts a poller for a cluster and returns its messages.
 fn polled(cluster: &FakeCluster) -> (mpsc::Receiver<ClusterUpdate>, mpsc::UnboundedSender<PollerCommand>) {
-    let mut options = Options::default();
+    let mut options = Options::unguarded();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
@@ -181,7 +181,7 @@ async fn successor_of_a_frozen_controller_is_found_before_any_timeout() {
     let (cluster, is_frozen) = start(registrations, true);
     // The timeouts are longer than this test waits.
     let hour = Duration::from_secs(3600);
-    let mut options = Options { request_timeout: hour, timeout: hour, ..Options::default() };
+    let mut options = Options { request_timeout: hour, timeout: hour, ..Options::unguarded() };
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
     kr_test_support::clock::start();
@@ -252,7 +252,7 @@ async fn changed_state_is_reported_before_its_event() {
 #[tokio::test]
 async fn log_with_records_of_a_later_kafka_is_not_followed() {
     let (cluster, _) = start(later_registration, true);
-    let mut options = Options::default();
+    let mut options = Options::unguarded();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
     kr_test_support::clock::start();

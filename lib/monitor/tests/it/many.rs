@@ -26,7 +26,7 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     for number in 0..10_000 {
         cluster.state().add_topic(&format!("events.stream-{number:05}"), 10);
     }
-    let mut client = Options::default();
+    let mut client = Options::unguarded();
     client.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();

@@ -33,7 +33,7 @@ struct Polled {
 }
 
 fn poll(bootstrap: &[String]) -> Polled {
-    let mut client = Options { connect_timeout: Duration::from_secs(60), ..Options::default() };
+    let mut client = Options { connect_timeout: Duration::from_secs(60), ..Options::unguarded() };
     client.set_bootstrap(bootstrap).unwrap();
     let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
@@ -349,7 +349,7 @@ async fn epochs_start_with_their_first_batch_if_there_is_one() {
             .with_partitions(vec![end]);
         Some(respond(seen, OffsetForLeaderEpochResponse::default().with_topics(vec![topic]).into()))
     });
-    let mut options = Options::default();
+    let mut options = Options::unguarded();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let client = Client::connect(options).await.unwrap();
     let partition = TopicPartition::new("t", PartitionId(0));

@@ -1,10 +1,11 @@
 //! Describes the batches of a plan as the steps of an [`Intent`], so that they get the review of all changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::{AclOperation, ConfigTarget};
 use kr_client::undo::QuotaBefore;
+use kr_collections::CollectMap as _;
 
 use super::batch::Batch;
 use super::{count_objects, replicas};
@@ -14,14 +15,15 @@ use crate::error::OpsError;
 use crate::manifest::plan::{Change, Stage};
 use crate::manifest::{Manifest, Object};
 use crate::observer::Observer;
+use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::topic::usage::existing_with_usage;
-use crate::topic_creation::new_topic;
+use crate::topic_creation::{new_topic, nodes};
 
 /// Plans the moves of the batches, and returns their intent. `password` returns that of a user.
 pub async fn of(
     client: &Client,
-    batches: &mut [Batch],
+    batches: &[Batch],
     throttle: Option<u64>,
     password: &dyn Fn(&str) -> Password,
     observer: &mut dyn Observer,
@@ -32,9 +34,14 @@ pub async fn of(
     for batch in batches {
         changes.push(match batch.stage {
             Stage::Replicas => {
-                batch.moves = replicas::moves(&batch.changes, &describe_cluster(client, observer).await?)?;
-                let moves = batch.moves.clone();
-                change::Change::MoveReplicas(ReplicaMoves { moves, throttle, ..ReplicaMoves::default() })
+                let moves = replicas::moves(&batch.changes, &describe_cluster(client, observer).await?)?;
+
+                change::Change::MoveReplicas(ReplicaMoves {
+                    moves,
+                    how: ExecutionOptions::with(throttle),
+                    grown: grown(batches),
+                    ..ReplicaMoves::default()
+                })
             }
             Stage::DeleteTopics => {
                 let names: Vec<String> = batch.changes.iter().map(|change| change.object().name()).collect();
@@ -53,10 +60,15 @@ pub async fn of(
     })
 }
 
-/// Returns the step of a batch that may have to wait for reassignments.
-pub(super) fn waiting_step(batch: &Batch) -> Option<change::Change> {
-    matches!(batch.stage, Stage::Configs | Stage::Partitions)
-        .then(|| step(batch, &|_| Password::Deferred(String::new())))
+/// Returns the topics that get partitions before they get another replication factor ([`ReplicaMoves::grown`]).
+fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
+    let early = || batches.iter().filter(|batch| !batch.follows_moves).flat_map(|batch| &batch.changes);
+    let factors: BTreeMap<String, usize> = early().filter_map(replicas::factor).collect_map();
+    let grown = early().filter_map(|change| match change {
+        Change::SetPartitions { topic, before, .. } => Some((topic.clone(), (*before, *factors.get(topic)?))),
+        _ => None,
+    });
+    grown.collect_map()
 }
 
 /// Returns the step of a batch whose changes contain all that the review needs.
@@ -67,21 +79,23 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
         match change {
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
             Change::CreateTopic { name, topic } => topics.push(new_topic(&name, &topic)),
-            Change::SetPartitions { topic, before, after, .. } => increases.push(PartitionIncrease {
+            Change::SetPartitions { topic, before, after, assignment } => increases.push(PartitionIncrease {
                 topic,
                 before: before.unsigned_abs() as usize,
                 after: after.unsigned_abs() as usize,
                 follows_moves: batch.follows_moves,
+                assignments: nodes(&assignment),
             }),
             Change::SetQuota { entity, key, before, after } => {
                 quotas.push(QuotaBefore { entity: entity.0, key, before, after })
             }
-            Change::SetCredential { user, mechanism, before, .. } => {
+            Change::SetCredential { user, mechanism, before, iterations } => {
                 set.push(NewCredential {
                     password: password(&user),
                     user,
                     mechanism,
                     replaces: before.is_some(),
+                    iterations: iterations.unsigned_abs(),
                 });
             }
             Change::DeleteCredential { user, mechanism, .. } => deleted.push((user, mechanism)),

@@ -1,11 +1,6 @@
 //! Finds the mistakes in a plan before it is reviewed: impossible changes, those that the cluster would reject, and names
 //! that were probably meant differently.
 
-use kr_client::Client;
-
-use super::batch::Batch;
-use super::send::failures_of;
-use crate::error::OpsError;
 use crate::manifest::Object;
 use crate::manifest::plan::{Action, Change, ChangePlan, Impossible};
 use crate::report::Failure;
@@ -17,15 +12,6 @@ pub fn impossible(plan: &ChangePlan) -> Vec<(Object, Failure)> {
         (change.object(), Failure::new("IMPOSSIBLE_CHANGE", change.object().name(), message).hint(*hint))
     };
     plan.impossible.iter().map(failure).collect()
-}
-
-/// Returns the changes that the cluster would reject.
-pub async fn validate(client: &Client, batches: &mut [Batch]) -> Result<Vec<(Object, Failure)>, OpsError> {
-    let mut failures = Vec::new();
-    for batch in batches {
-        failures.extend(failures_of(batch.validate(client).await?));
-    }
-    Ok(failures)
 }
 
 /// Returns a warning for a new object whose name Kafka accepts, but which was probably meant differently.

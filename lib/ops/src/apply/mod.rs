@@ -1,20 +1,18 @@
 //! Makes a cluster match cluster files.
 //!
 //! 1. [`crate::cluster_state`] reads the cluster, and [`crate::manifest::plan`] computes the changes.
-//! 2. [`batch`] divides and orders them, and [`mistakes`] lets the cluster validate them.
+//! 2. [`batch`] divides and orders them.
 //! 3. [`intent`] describes the batches for [`crate::review`], and the caller asks for confirmation.
-//! 4. [`send`] sends them one after the other.
+//! 4. [`crate::send`] sends them one after the other.
 //!
 //! [`saved`] keeps a plan in a file between the steps 3 and 4.
 
 pub mod batch;
 pub mod intent;
 pub mod mistakes;
-pub mod passwords;
 pub mod positions;
 pub mod replicas;
 pub mod saved;
-pub mod send;
 
 use std::collections::BTreeSet;
 

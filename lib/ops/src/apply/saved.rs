@@ -10,12 +10,12 @@ use kr_collections::CollectMap as _;
 use kr_kafka::quota::QuotaValues;
 use serde::{Deserialize, Serialize};
 
-use super::passwords::PasswordSource;
 use crate::cluster_state::read_to_compare;
 use crate::error::{Kind, OpsError};
 use crate::manifest::config_value::is_same_value;
 use crate::manifest::plan::Change;
 use crate::manifest::{Manifest, Object, Topic, User};
+use crate::passwords::PasswordSource;
 use crate::report::Failure;
 use crate::topic::lookup::existing_topics;
 

@@ -1,4 +1,4 @@
-//! Changes single configs of any resource: predicts the new values, sends the edits, and verifies the values that the
+//! Changes single configs of any resource: predicts the new values, and verifies the values that the
 //! cluster reports.
 //!
 //! Only IncrementalAlterConfigs is used (KIP-339). Brokers before 2.3 do not support it and are rejected. The older
@@ -7,10 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{
-    AlteredConfigs, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
-};
-use kr_client::undo::{ConfigsBefore, UndoData};
+use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget};
 use kr_client::{Client, Route};
 use kr_collections::CollectMap as _;
 use kr_text::shell;
@@ -19,7 +16,7 @@ use tokio::time::Instant;
 
 use super::key_change::{KeyChange, TargetName, add_fallback, lacks_fallback};
 use crate::error::OpsError;
-use crate::observer::{Event, Observer, warn_each};
+use crate::observer::{Observer, warn_each};
 use crate::report::{Failure, Report};
 use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES};
 
@@ -34,31 +31,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Edits per resource.
 pub type Edits = Vec<(ConfigTarget, Vec<ConfigEdit>)>;
-
-/// Sends edits and waits until the cluster reports them. Failed resources move to the failures of the report.
-pub async fn send(
-    client: &Client,
-    edits: &Edits,
-    name: TargetName,
-    report: &mut Report<KeyChange>,
-    observer: &mut dyn Observer,
-) -> Result<(), OpsError> {
-    drop_failed(client.alter_configs(edits, false).await?, name, report);
-    observer.notify(Event::PartCompleted(undo(&report.items)));
-    read_back(client, report, observer).await;
-    Ok(())
-}
-
-/// Lets the cluster check edits without making them. Rejected resources move to the failures of the report.
-pub async fn validate(
-    client: &Client,
-    edits: &Edits,
-    name: TargetName,
-    report: &mut Report<KeyChange>,
-) -> Result<(), OpsError> {
-    drop_failed(client.alter_configs(edits, true).await?, name, report);
-    Ok(())
-}
 
 /// Returns an error if the cluster does not support incremental changes.
 pub async fn require_incremental(client: &Client) -> Result<(), OpsError> {
@@ -144,10 +116,16 @@ pub async fn describe(
 fn add_defaults(configs: &mut Vec<ConfigEntry>, of_broker: &[ConfigEntry]) {
     for mut entry in of_broker.iter().cloned() {
         entry.synonyms.retain(|synonym| synonym.source != ConfigSource::Broker);
-        let Some(first) = entry.synonyms.first() else { continue };
-        if !configs.iter().any(|known| known.name == entry.name) {
-            (entry.value, entry.source) = (first.value.clone(), first.source);
-            configs.push(entry);
+        // The synonyms of `log.retention.hours` begin with `log.retention.ms`, which has another unit.
+        let Some(first) = entry.synonyms.iter().find(|synonym| synonym.name == entry.name) else { continue };
+        match configs.iter_mut().find(|known| known.name == entry.name) {
+            Some(known) => known
+                .synonyms
+                .extend(entry.synonyms.into_iter().filter(|it| it.source != ConfigSource::BrokerDefault)),
+            None => {
+                (entry.value, entry.source) = (first.value.clone(), first.source);
+                configs.push(entry);
+            }
         }
     }
 }
@@ -170,12 +148,6 @@ fn unknown_key(name: String, target: &ConfigTarget, key: &str) -> Failure {
         .hint(format!("list them with {command}"))
 }
 
-/// Returns the edits that change something, by resource.
-pub fn to_send(changes: &[KeyChange]) -> Edits {
-    let changing = changes.iter().filter(|change| !change.is_idle());
-    by_target(changing.map(|change| (change.target.clone(), change.edit.clone())))
-}
-
 /// Groups edits by their resource.
 pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edits {
     let mut grouped = Edits::new();
@@ -190,14 +162,8 @@ pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edi
     grouped
 }
 
-/// Moves failed resources to the failures. The edits of a resource are applied completely or not at all.
-fn drop_failed(results: AlteredConfigs, name: TargetName, report: &mut Report<KeyChange>) {
-    let results = results.into_iter().map(|(target, result)| (name(&target), result));
-    report.record(results, |change| name(&change.target));
-}
-
 /// Waits until the cluster reports the new values, and updates the report with them.
-async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &mut dyn Observer) {
+pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &mut dyn Observer) {
     let mut targets: Vec<ConfigTarget> = report.items.iter().map(|change| change.target.clone()).collect();
     targets.dedup();
     let foreseen = report.items.clone();
@@ -230,24 +196,4 @@ async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &m
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-/// Returns the data for an undo. Secret values cannot be restored, because they cannot be read.
-fn undo(changes: &[KeyChange]) -> UndoData {
-    let mut resources: BTreeMap<&ConfigTarget, ConfigsBefore> = BTreeMap::new();
-    for change in changes.iter().filter(|change| !change.is_idle() && !change.is_sensitive) {
-        let resource = resources.entry(&change.target).or_insert_with(|| {
-            let (resource_type, name) = change.target.resource();
-            ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
-        });
-        resource.before.insert(change.key.clone(), change.own_before.clone());
-        resource.after.insert(change.key.clone(), change.own_after.clone());
-    }
-    let configs = UndoData::Configs { resources: resources.into_values().collect() };
-    let secrets = changes.iter().filter(|change| !change.is_idle() && change.is_sensitive);
-    let secrets: Vec<String> = secrets.map(|change| format!("{} of {}", change.key, change.target)).collect();
-    if secrets.is_empty() {
-        return configs;
-    }
-    UndoData::Parts { parts: vec![configs, UndoData::Irreversible { partitions: BTreeMap::new(), secrets }] }
 }

@@ -1,19 +1,19 @@
-//! Effect of an edit on a config: the value before and after, calculated like in the controller, and whether data is
-//! lost. All commands that change configs use this module. Pure.
+//! Effect of an edit on a config: the value before and after, calculated like in the controller.
+//! All commands that change configs use this module. Pure.
 //!
 //! The controller appends to and subtracts from the value that is set on the resource itself. If there is none, it
 //! starts with the built-in default, never with the value of a broker (`ConfigurationControlManager.getParts`).
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{
-    ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget, list_items,
-};
+use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget};
 use kr_client::undo::ConfigsBefore;
+use kr_kafka::configs::{TOPIC_KEYS, normal_form};
 use kr_kafka::secret_keys::is_secret;
 use kr_wire::ids::NodeId;
 
 use super::entity::own_source;
+use crate::manifest::config_value::is_same_value;
 
 /// Function that returns the name of a resource for messages and failures.
 pub type TargetName = fn(&ConfigTarget) -> String;
@@ -54,15 +54,19 @@ impl KeyChange {
             Some(value) => value.clone(),
             None => entry.and_then(built_in_default),
         };
-        let own_after = edit.op.applied_to(base.as_deref());
+        let own_after = edit.op.applied_to(base.as_deref()).map(|value| normal_form(&edit.name, &value));
+        let in_other_unit = || in_other_unit(&edit.name, configs);
         let otherwise = || entry.and_then(|entry| fallback(entry, own)).map(|(value, _)| value);
         Self {
             target: target.clone(),
             key: edit.name.clone(),
-            before: entry.and_then(|entry| entry.value.clone()),
-            after: own_after.clone().or_else(otherwise),
+            before: entry
+                .and_then(|entry| entry.value.as_ref())
+                .map(|value| normal_form(&edit.name, value))
+                .or_else(in_other_unit),
+            after: own_after.clone().or_else(otherwise).or_else(in_other_unit),
             is_set: own_before.is_some(),
-            own_before: own_before.flatten(),
+            own_before: own_before.flatten().map(|value| normal_form(&edit.name, &value)),
             own_after,
             edit: edit.clone(),
             is_known: entry.is_some(),
@@ -89,47 +93,14 @@ impl KeyChange {
             && matches!(&self.edit.op, ConfigOp::Set(path) if self.before.as_ref() == Some(path))
     }
 
-    /// Describes the data that the change loses or endangers; `None` if there is none.
-    pub fn loses_data(&self) -> Option<&'static str> {
-        let has_records = matches!(
-            self.target,
-            ConfigTarget::Topic(_) | ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault
-        );
-        if self.is_idle() || !has_records {
-            return None;
-        }
-        loses_data(&self.key, self.before.as_deref(), self.after.as_deref())
-    }
-
-    /// Describes the clients or the old values that the change may affect, although it deletes no current record.
-    pub fn side_effect(&self) -> Option<&'static str> {
-        let is_lower = || {
-            let number = |value: &Option<String>| value.as_ref()?.trim().parse::<i64>().ok();
-            number(&self.before).zip(number(&self.after)).is_some_and(|(before, after)| after < before)
-        };
-        let is_of_broker = matches!(self.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault);
-        if self.is_idle() || !is_of_broker && !matches!(self.target, ConfigTarget::Topic(_)) {
-            return None;
-        }
-        match self.key.strip_prefix("log.").unwrap_or(&self.key) {
-            "max.message.bytes" | "message.max.bytes" => {
-                is_lower().then_some("larger record batches will be rejected")
-            }
-            "message.timestamp.before.max.ms"
-            | "message.timestamp.after.max.ms"
-            | "message.timestamp.difference.max.ms" => is_lower()
-                .then_some("records whose timestamps differ more from the broker's time will be rejected"),
-            "min.compaction.lag.ms"
-            | "max.compaction.lag.ms"
-            | "cleaner.min.compaction.lag.ms"
-            | "cleaner.max.compaction.lag.ms" => {
-                is_lower().then_some("compacted topics will lose the old values of their keys sooner")
-            }
-            "remote.log.delete.on.disable" => (self.after.as_deref() == Some("true"))
-                .then_some("disabling remote storage will delete its records"),
-            key if is_of_broker && CONNECTION_KEYS.iter().any(|known| key.ends_with(known)) => (self.before
-                != self.after)
-                .then_some("clients and other brokers may no longer be able to connect"),
+    /// Returns the config of topics that this one sets, itself or as their default.
+    pub fn topic_key(&self) -> Option<&str> {
+        match self.target {
+            ConfigTarget::Topic(_) => Some(&self.key),
+            ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault => TOPIC_KEYS
+                .iter()
+                .find(|key| key.synonyms.first() == Some(&self.key.as_str()))
+                .map(|key| key.name),
             _ => None,
         }
     }
@@ -148,17 +119,13 @@ impl KeyChange {
         let foreseen = std::mem::replace(&mut self.own_after, own.flatten());
         self.after = entry.and_then(|entry| entry.value.clone()).or_else(|| self.own_after.clone());
         self.own_after == foreseen
+            || self
+                .own_after
+                .as_ref()
+                .zip(foreseen)
+                .is_some_and(|(now, foreseen)| is_same_value(now, &foreseen))
     }
 }
-
-/// Broker configs that decide who can connect. Most may have the prefix of a listener.
-const CONNECTION_KEYS: [&str; 5] = [
-    "listeners",
-    "listener.security.protocol.map",
-    "principal.builder.class",
-    "sasl.enabled.mechanisms",
-    "ssl.client.auth",
-];
 
 /// Formats a value and marks defaults.
 pub fn format_value(value: Option<&String>, is_default: bool) -> String {
@@ -210,6 +177,16 @@ const UNITS: [(&str, &[&str]); 3] = [
     ("segment.jitter.ms", &["log.roll.jitter.ms", "log.roll.jitter.hours"]),
 ];
 
+/// Returns the value that a broker uses while a config in milliseconds is not set, such as that of `log.retention.hours`.
+fn in_other_unit(key: &str, configs: &[ConfigEntry]) -> Option<String> {
+    let (_, keys) = UNITS.iter().find(|(_, keys)| keys[0] == key)?;
+    keys[1..].iter().find_map(|other| {
+        let ConfigEntry { name, value, source, .. } =
+            configs.iter().find(|entry| entry.name == *other)?.clone();
+        in_units_of(key, &ConfigSynonym { name, value, source })
+    })
+}
+
 /// Returns true if the value that would apply without the topic's own one is unknown. Brokers do not report fallback
 /// values in another unit (`ConfigHelper.configSynonyms`).
 pub fn lacks_fallback(entry: &ConfigEntry) -> bool {
@@ -260,41 +237,6 @@ fn in_units_of(key: &str, synonym: &ConfigSynonym) -> Option<String> {
     Some(if number < 0 { number } else { number.saturating_mul(factor) }.to_string())
 }
 
-/// Determines whether a change loses data. Unknown values count as a loss.
-fn loses_data(key: &str, before: Option<&str>, after: Option<&str>) -> Option<&'static str> {
-    // Broker configs with this prefix are the defaults of all topics.
-    let key = key.strip_prefix("log.").unwrap_or(key);
-    let shortens = || {
-        let limit = |text: &str| text.parse::<i64>().map(|n| if n < 0 { i64::MAX } else { n });
-        match (before.map(limit), after.map(limit)) {
-            (Some(Ok(before)), Some(Ok(after))) => after < before,
-            (Some(Err(_)), _) | (_, Some(Err(_))) => false,
-            _ => true,
-        }
-    };
-    let turns_on = || after == Some("true") && before != Some("true");
-    match key {
-        "retention.ms"
-        | "retention.minutes"
-        | "retention.hours"
-        | "retention.bytes"
-        | "delete.retention.ms"
-        | "cleaner.delete.retention.ms" => shortens().then_some("older records will be deleted"),
-        "cleanup.policy" => {
-            let is_new =
-                |policy: &str| !before.is_some_and(|now| list_items(now).any(|known| known == policy));
-            let has_new = after.is_none_or(|after| list_items(after).any(is_new));
-            has_new.then_some("older records will be deleted")
-        }
-        "remote.storage.enable" => (before == Some("true") && after != Some("true"))
-            .then_some("records in remote storage will be deleted"),
-        "unclean.leader.election.enable" => {
-            turns_on().then_some("acknowledged records may be lost if a leader fails")
-        }
-        _ => None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use kr_wire::ids::NodeId;
@@ -343,7 +285,7 @@ mod tests {
         let of_broker = policy(&[("compact", ConfigSource::Static), ("delete", ConfigSource::Default)]);
         let append = change(edit("cleanup.policy", ConfigOp::Append("delete".to_owned())), of_broker.clone());
         assert_eq!((append.before.as_deref(), append.after.as_deref()), (Some("compact"), Some("delete")));
-        assert!(!append.is_idle() && append.loses_data().is_some());
+        assert!(!append.is_idle());
         let more = change(edit("cleanup.policy", ConfigOp::Append("compact".to_owned())), of_broker);
         assert_eq!(more.after.as_deref(), Some("delete,compact"));
     }
@@ -352,7 +294,7 @@ mod tests {
     fn items_of_a_list_can_be_added_and_removed() {
         let own = policy(&[("compact,delete", ConfigSource::Topic), ("delete", ConfigSource::Default)]);
         let fewer = change(edit("cleanup.policy", ConfigOp::Subtract("compact".to_owned())), own.clone());
-        assert_eq!((fewer.after.as_deref(), fewer.loses_data()), (Some("delete"), None));
+        assert_eq!(fewer.after.as_deref(), Some("delete"));
         assert!(change(edit("cleanup.policy", ConfigOp::Append("delete".to_owned())), own).is_idle());
     }
 
@@ -364,7 +306,7 @@ mod tests {
         ];
         let change = change(ConfigEdit::unset("retention.ms"), entry("retention.ms", &own));
         assert_eq!((change.own_before.as_deref(), change.own_after.as_deref()), (Some("5"), None));
-        assert_eq!((change.after.as_deref(), change.loses_data()), (Some("604800000"), None));
+        assert_eq!(change.after.as_deref(), Some("604800000"));
     }
 
     #[test]
@@ -377,7 +319,7 @@ mod tests {
         add_fallback(&mut own, &[hours, unset]);
         assert!(!lacks_fallback(&own));
         let change = change(ConfigEdit::unset("retention.ms"), own);
-        assert_eq!((change.after.as_deref(), change.loses_data()), (Some("604800000"), None));
+        assert_eq!(change.after.as_deref(), Some("604800000"));
     }
 
     #[test]
@@ -405,19 +347,12 @@ mod tests {
     }
 
     #[test]
-    fn shorter_retention_loses_records_on_topics_and_on_brokers() {
-        for (before, after, loses) in
-            [("10", "5", true), ("5", "10", false), ("-1", "5", true), ("5", "-1", false), ("x", "5", false)]
-        {
-            for key in ["retention.ms", "log.retention.ms", "retention.bytes", "log.retention.hours"] {
-                assert_eq!(
-                    loses_data(key, Some(before), Some(after)).is_some(),
-                    loses,
-                    "{key}: {before} to {after}"
-                );
-            }
-        }
-        assert!(loses_data("retention.ms", None, Some("5")).is_some(), "the current value is unknown");
+    fn broker_config_without_a_value_has_that_of_its_synonym() {
+        let hours = [entry("log.retention.hours", &[("log.retention.hours", "2", ConfigSource::Default)])];
+        let change =
+            KeyChange::of(&ConfigTarget::BrokerDefault, &ConfigEdit::set("log.retention.ms", " +09"), &hours);
+        assert_eq!((change.before.as_deref(), change.after.as_deref()), (Some("7200000"), Some("9")));
+        assert_eq!(change.topic_key(), Some("retention.ms"));
     }
 
     #[test]

@@ -2,12 +2,12 @@
 
 mod gaps;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{ConfigTarget, Listing};
+use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorClass, Route};
 use kr_collections::CollectMap as _;
@@ -91,7 +91,7 @@ impl Reading {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
         self.read_reassignments(client).await;
-        self.read_eligible_replicas(client).await;
+        self.facts.eligible = eligible_replicas(client, &self.facts.topics).await;
         self.read_node_details(client, wanted).await;
         self.read_topic_configs(client, wanted).await;
         if wanted.data.contains(&Data::Transactions) {
@@ -155,19 +155,6 @@ impl Reading {
             Err(Error::Unsupported { .. }) => {}
             Err(error) => self.gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
         }
-    }
-
-    /// Requests the eligible leader replicas of offline partitions. They do not exist before Kafka 4.0.
-    async fn read_eligible_replicas(&mut self, client: &Client) {
-        let lacks_leader = |topic: &&Topic| topic.partitions.iter().any(|p| p.leader.is_none());
-        let names: Vec<&str> =
-            self.facts.topics.iter().filter(lacks_leader).map(|t| t.name.as_str()).collect();
-        if names.is_empty() {
-            return;
-        }
-        let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
-        self.facts.eligible =
-            eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map();
     }
 
     async fn read_node_details(&mut self, client: &Client, wanted: &Wanted) {
@@ -246,4 +233,18 @@ impl Reading {
 /// Returns the failure for a node that did not answer in time.
 fn silent(target: &str, message: &str) -> Failure {
     Failure { kind: Kind::Unreachable, ..Failure::new(ErrorClass::TimedOut.name(), target, message) }
+}
+
+/// Requests the eligible leader replicas of the topics with offline partitions. They do not exist before Kafka 4.0.
+pub(crate) async fn eligible_replicas(
+    client: &Client,
+    topics: &[Topic],
+) -> BTreeMap<TopicPartition, Vec<NodeId>> {
+    let lacks_leader = |topic: &&Topic| topic.partitions.iter().any(|p| p.leader.is_none());
+    let names: Vec<&str> = topics.iter().filter(lacks_leader).map(|t| t.name.as_str()).collect();
+    if names.is_empty() {
+        return BTreeMap::new();
+    }
+    let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
+    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map()
 }

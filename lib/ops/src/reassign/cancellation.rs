@@ -13,7 +13,7 @@ use crate::error::OpsError;
 pub async fn predict_failures(
     client: &Client,
     under_way: &BTreeMap<TopicPartition, Reassignment>,
-) -> Result<Vec<(String, Result<(), Error>)>, OpsError> {
+) -> Result<Vec<(TopicPartition, Result<(), Error>)>, OpsError> {
     const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];
     let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
     names.dedup();
@@ -37,7 +37,7 @@ pub async fn predict_failures(
         let reason = "only its new replicas are in sync, and the topic allows no unclean election";
         let error =
             Error::broker(format!("reassign {name}"), ErrorCode::INVALID_REPLICA_ASSIGNMENT, Some(reason));
-        (name.to_string(), Err(error))
+        (name.clone(), Err(error))
     };
     Ok(orphans.into_iter().filter(is_refused).map(refusal).collect())
 }

@@ -4,6 +4,7 @@ pub mod active_throttles;
 pub mod cancellation;
 pub mod cost;
 pub mod execution;
+pub mod order;
 pub mod plan;
 pub mod plan_cluster;
 pub mod progress;

@@ -5,11 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{Listing, LogDir, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Attempt, Client, Error, ErrorCode};
+use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
+use super::plan::Move;
 use super::plan::{PlanBroker, PlanCluster, PlanPartition};
 use crate::error::{Kind, OpsError};
 use crate::observer::Observer;
+use crate::report::Failure;
 
 const UNKNOWN_REASSIGNMENTS: &str = "partitions with replicas out of sync may be in a reassignment: \
     their old and their new replicas both count";
@@ -21,14 +24,16 @@ pub async fn describe_cluster(client: &Client, observer: &mut dyn Observer) -> R
     let mut plan_cluster = PlanCluster::default();
     for broker in cluster.brokers {
         let is_usable = broker.is_fenced != Some(true);
-        plan_cluster.brokers.insert(broker.id, PlanBroker { rack: broker.rack, is_usable });
+        plan_cluster
+            .brokers
+            .insert(broker.id, PlanBroker { rack: broker.rack, is_usable, is_cordoned: false });
     }
     let topics = client.list_topics().await?;
     plan_cluster.reassignments = client.reassignments_of(&topics).await;
     if plan_cluster.reassignments.is_unknown {
         observer.warn(UNKNOWN_REASSIGNMENTS.to_owned());
     }
-    let sizes = sizes(client, &plan_cluster, observer).await;
+    let sizes = read_log_dirs(client, &mut plan_cluster, observer).await;
     for topic in topics {
         add(&mut plan_cluster, &topic, &sizes);
     }
@@ -91,15 +96,16 @@ fn add(plan_cluster: &mut PlanCluster, topic: &Topic, sizes: &BTreeMap<TopicPart
 }
 
 /// Returns the size of each partition's largest replica, which is the complete one.
-async fn sizes(
+/// Also marks the cordoned brokers.
+async fn read_log_dirs(
     client: &Client,
-    plan_cluster: &PlanCluster,
+    plan_cluster: &mut PlanCluster,
     observer: &mut dyn Observer,
 ) -> BTreeMap<TopicPartition, u64> {
     let brokers: Vec<NodeId> =
         plan_cluster.brokers.iter().filter(|(_, broker)| broker.is_usable).map(|(id, _)| *id).collect();
     let mut sizes: BTreeMap<TopicPartition, u64> = BTreeMap::new();
-    for (_, dirs) in client.describe_log_dirs(&brokers, None).await {
+    for (id, dirs) in client.describe_log_dirs(&brokers, None).await {
         let dirs = match dirs {
             Ok(dirs) => dirs,
             // The client reports a missing right itself.
@@ -109,6 +115,8 @@ async fn sizes(
                 continue;
             }
         };
+        plan_cluster.brokers.entry(id).or_default().is_cordoned =
+            !dirs.is_empty() && dirs.iter().all(|dir| dir.is_cordoned);
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             let bytes = u64::try_from(replica.bytes).unwrap_or(0);
             let known = sizes.entry(replica.partition).or_default();
@@ -116,4 +124,28 @@ async fn sizes(
         }
     }
     sizes
+}
+
+/// Takes the moves out of a plan that would give an offline partition empty replicas, or delete one that runs. They could
+/// neither finish nor be cancelled.
+pub fn without_offline(client: &Client, moves: &mut Vec<Move>) -> Vec<Failure> {
+    let view = client.view();
+    let must_wait = |one: &mut Move| {
+        let partition =
+            view.topic(&one.partition.topic).and_then(|topic| topic.partition(one.partition.partition));
+        let has_survivor =
+            partition.is_some_and(|at| at.leader.is_none() && at.replicas.len() > at.offline.len());
+        has_survivor && one.adding().chain(one.removing()).next().is_some()
+    };
+    let failure = |one: Move| {
+        let name = one.partition.to_string();
+        let hint = format!("plan again when it has one; see `kr partition explain {}`", operand(&name));
+        Failure::new(
+            "LEADER_NOT_AVAILABLE",
+            &name,
+            format!("{name} is not part of the plan: it has no leader"),
+        )
+        .hint(hint)
+    };
+    moves.extract_if(.., must_wait).map(failure).collect()
 }

@@ -6,7 +6,7 @@ use kr_client::Client;
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_wire::ids::NodeId;
 
-use super::plan::{Move, PlanCluster, RequestedReplicas};
+use super::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, replication};
 use super::throttle;
 use crate::cluster::log_dirs::check_directory;
 use crate::error::{Kind, OpsError};
@@ -35,6 +35,10 @@ pub fn check(
                 Some(broker) if !broker.is_usable && !present.contains(node) => {
                     return Err(refused(format!("the plan puts {name} on broker {node}, which is down"))
                         .hint("start it, or create a plan without it"));
+                }
+                Some(broker) if broker.is_cordoned && !present.contains(node) => {
+                    return Err(refused(format!("the plan puts {name} on broker {node}, which is cordoned"))
+                        .hint("remove its cordoned.log.dirs, or create a new plan"));
                 }
                 Some(_) => {}
             }
@@ -114,6 +118,24 @@ pub fn done_before<'a>(
     })
 }
 
+/// Returns the moves that give topics these replication factors.
+pub(crate) fn to_factors(
+    topics: impl Iterator<Item = (String, usize)>,
+    plan_cluster: &PlanCluster,
+) -> Result<Vec<Move>, OpsError> {
+    let (mut by_factor, mut moves) = (BTreeMap::<usize, BTreeSet<String>>::new(), Vec::new());
+    for (topic, factor) in topics {
+        by_factor.entry(factor).or_default().insert(topic);
+    }
+    for (factor, topics) in by_factor {
+        let more = replication(plan_cluster, &topics, factor, BalanceMeasure::Count);
+        moves.extend(
+            more.map_err(|error| OpsError::failed("cannot change the replication factor").caused_by(error))?,
+        );
+    }
+    Ok(moves)
+}
+
 #[cfg(test)]
 mod tests {
     use kr_wire::ids::PartitionId;
@@ -132,7 +154,7 @@ mod tests {
             Reassignment { replicas: nodes(&[3, 4, 1, 2]), adding: nodes(&[3, 4]), removing: nodes(&[1, 2]) };
         let under_way = BTreeMap::from([(partition.clone(), moving)]);
         let from = |to: &[i32]| {
-            let wanted = RequestedReplicas { replicas: nodes(to), directories: BTreeMap::new() };
+            let wanted = nodes(to).into();
             remaining_moves(&[(partition.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
         };
         assert_eq!(from(&[3, 4]), nodes(&[1, 2]));

@@ -3,15 +3,18 @@
 //! Two configs of each broker contain the rates, and two configs of each topic the throttled replicas (KIP-73). The
 //! previous values are stored in a file next to the journal until they are restored, so that they are not lost if the
 //! process is killed. An unresponsive broker causes a warning after [`BROKER_TIMEOUT`].
+//!
+//! Moves that overlap share the rates of their brokers. The lowest rate applies until the last of these moves ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget};
+use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget, list_items};
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, ErrorClass};
 use kr_collections::CollectMap as _;
+use kr_health::collect::config_values;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -135,8 +138,12 @@ pub async fn set(
         let after = after.collect_map();
         resources.push(resource(&target, before, after));
     }
-    let stored = by_target(read_stored_throttles(store));
+    let (stored, shared) =
+        (by_target(read_stored_throttles(store)), used_by_others(client, &limits.topics).await);
     for resource in &mut resources {
+        if shared.contains(&target(resource)) {
+            keep_lower_rates(resource, observer);
+        }
         if let Some(earlier) = stored.get(&target(resource)) {
             keep_original_values(resource, earlier);
         }
@@ -144,6 +151,53 @@ pub async fn set(
     store_previous_values(store, &resources)?;
     apply(client, &resources, observer, |resource| &resource.after).await;
     Ok(resources)
+}
+
+/// Returns the brokers and topics of the throttled moves in progress, except those with these throttled followers.
+async fn used_by_others(client: &Client, own: &BTreeMap<String, [String; 2]>) -> BTreeSet<ConfigTarget> {
+    let under_way = client.list_reassignments(None).await.unwrap_or_default();
+    let topics: BTreeSet<_> =
+        under_way.keys().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
+    let (lists, mut used) =
+        (config_values(client, topics.into_iter(), &[REPLICAS[1]]).await, BTreeSet::new());
+    for (name, moving) in under_way {
+        let prefix = format!("{}:", name.partition);
+        let has = |list: &String| list_items(list).any(|entry| entry == "*" || entry.starts_with(&prefix));
+        let is_own = own.get(&*name.topic).is_some_and(|[_, followers]| has(followers));
+        if !is_own && lists.get(&*name.topic).is_some_and(|values| values.values().any(has)) {
+            used.extend(
+                moving
+                    .replicas
+                    .into_iter()
+                    .map(ConfigTarget::Broker)
+                    .chain([ConfigTarget::Topic(name.topic.to_string())]),
+            );
+        }
+    }
+    used
+}
+
+fn keep_lower_rates(resource: &mut ConfigsBefore, observer: &mut dyn Observer) {
+    for key in RATES {
+        let [now, wanted] =
+            [&resource.before, &resource.after].map(|values| values.get(key)?.as_ref()?.parse::<u64>().ok());
+        if let Some(now) = now.filter(|now| Some(*now) < wanted) {
+            resource.after.insert(key.to_owned(), Some(now.to_string()));
+            observer.note(format!("{} keeps {key}={now} for another reassignment", target(resource)));
+        }
+    }
+}
+
+/// Sets throttles again that another run has removed between two waves, when it saw no move that needs them.
+pub async fn renew(client: &Client, resources: &[ConfigsBefore], observer: &mut dyn Observer) {
+    let mut due = resources.to_vec();
+    for (resource, (target, entries)) in
+        due.iter_mut().zip(describe(client, resources.iter().map(target).collect()).await)
+    {
+        let now = entries.map(|entries| overrides(&target, &entries, KEYS)).unwrap_or_default();
+        resource.after.retain(|key, _| now.get(key) == resource.before.get(key));
+    }
+    apply(client, &due, observer, |resource| &resource.after).await;
 }
 
 fn by_target(resources: Vec<ConfigsBefore>) -> BTreeMap<ConfigTarget, ConfigsBefore> {
@@ -166,6 +220,15 @@ pub async fn restore(
     store: Option<&Path>,
     observer: &mut dyn Observer,
 ) -> Vec<String> {
+    let (stored, shared) =
+        (by_target(read_stored_throttles(store)), used_by_others(client, &BTreeMap::new()).await);
+    let (kept, resources): (Vec<_>, Vec<_>) =
+        resources.iter().cloned().partition(|resource| shared.contains(&target(resource)));
+    if !kept.is_empty() {
+        observer.note(
+            "another reassignment still needs the throttle; afterwards, see `kr throttle list`".to_owned(),
+        );
+    }
     let mut due = Vec::new();
     let described = describe(client, resources.iter().map(target).collect()).await;
     for (resource, (target, entries)) in resources.iter().zip(described) {
@@ -174,7 +237,10 @@ pub async fn restore(
                 let now = overrides(&target, &entries, resource.after.keys().map(String::as_str));
                 let mut back = resource.clone();
                 // Values that someone else has changed since then are kept.
-                back.before.retain(|key, _| now.get(key) == resource.after.get(key));
+                let runs = || [resource].into_iter().chain(stored.get(&target));
+                back.before.retain(|key, before| {
+                    now.get(key) == Some(before) || runs().any(|run| now.get(key) == run.after.get(key))
+                });
                 if back.before.len() < resource.before.len() {
                     observer.warn(format!("someone else changed the throttle of {target}, so it stays"));
                 }
@@ -188,7 +254,7 @@ pub async fn restore(
     let unseen = resources.iter().map(|resource| target(resource).to_string());
     left.extend(unseen.filter(|name| !looked_at.contains(name)));
     if left.is_empty() {
-        delete_stored_values(store);
+        delete_stored_values(store, &resources);
     }
     left
 }
@@ -287,6 +353,10 @@ fn store_previous_values(store: Option<&Path>, resources: &[ConfigsBefore]) -> R
     for resource in resources {
         all.entry(target(resource)).or_insert_with(|| resource.clone()).after.clone_from(&resource.after);
     }
+    write_stored_values(file, all)
+}
+
+fn write_stored_values(file: &Path, all: BTreeMap<ConfigTarget, ConfigsBefore>) -> Result<(), OpsError> {
     let all: Vec<ConfigsBefore> = all.into_values().collect();
     let failed = |error: std::io::Error| {
         OpsError::failed(format!("cannot save the previous throttles to {}", file.display())).caused_by(error)
@@ -298,12 +368,12 @@ fn store_previous_values(store: Option<&Path>, resources: &[ConfigsBefore]) -> R
     std::fs::write(file, text).map_err(failed)
 }
 
-/// Deletes the stored values after they were restored.
-fn delete_stored_values(store: Option<&Path>) {
-    if let Some(file) = store {
-        // If the file cannot be deleted, its values are restored again, which changes nothing.
-        let _ = std::fs::remove_file(file);
-    }
+/// Deletes the stored values of the resources that were restored. If that fails, they are restored again, which changes nothing.
+fn delete_stored_values(store: Option<&Path>, restored: &[ConfigsBefore]) {
+    let Some(file) = store else { return };
+    let mut all = by_target(read_stored_throttles(store));
+    restored.iter().for_each(|resource| drop(all.remove(&target(resource))));
+    if all.is_empty() { drop(std::fs::remove_file(file)) } else { drop(write_stored_values(file, all)) }
 }
 
 #[cfg(test)]

@@ -4,31 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::ConfigTarget;
 use kr_client::safety::Operation;
+use kr_health::nodes::Settings;
 use kr_text::count::counted;
 
 use super::state::{MIN_ISR, State};
 use super::verdict::{Review, Risk, Step, Warning};
-use super::{wait, writes};
+use super::{elections, judge, limits, predict};
 use crate::config::key_change::{KeyChange, TargetName, format_value};
+use crate::topic::measure::all_partitions;
 
 pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
     let operations: BTreeSet<Operation> = changes.iter().map(|change| operation(&change.target)).collect();
     let changes: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
-    let losses = warnings(&changes, KeyChange::loses_data, state);
-    let risk = if losses.is_empty() { Risk::Careful } else { Risk::Lossy };
-    review.warn(losses);
-    review.warn(warnings(&changes, KeyChange::side_effect, &State::default()));
-    let mut affected = Vec::new();
-    for change in &changes {
-        for name in wait::topics_of(change, state) {
-            if let Some(topic) = state.topics.get_mut(&name) {
-                topic.min_isr = change.after.as_ref().and_then(|value| value.trim().parse().ok());
-                topic.has_own_min_isr |= matches!(change.target, ConfigTarget::Topic(_));
-            }
-            affected.push(name);
-        }
+    changes.iter().for_each(|change| predict::set_config(&mut state.facts, change));
+    if let Some(change) =
+        changes.iter().find(|it| it.key == MIN_ISR && it.target == ConfigTarget::BrokerDefault)
+    {
+        state.cluster_min_isr.clone_from(&change.own_after);
     }
-    writes::warn_of_unknown(affected.iter().map(String::as_str), state, review);
+    warn_of_consequences(&changes, state, review);
+    check_offline_partitions(&changes, state, review);
+    let minimums = changes.iter().filter(|change| change.key == MIN_ISR);
+    let affected: Vec<String> =
+        minimums.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
+    judge::warn_of_unknown(affected.iter().map(String::as_str), &state.facts, review);
     let hidden = format!(
         "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
     );
@@ -42,26 +41,67 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
     Step {
         action: format!("change {} of {of}", counted(changes.len(), "config")),
         operations: Vec::from_iter(operations),
-        risk,
-        effects: changes.iter().map(|change| effect(change, name)).collect(),
+        risk: Risk::Careful,
+        effects: changes.iter().map(|change| effect(change, name, state)).collect(),
         targets,
         partitions: 0,
     }
 }
 
-/// Returns one warning for each config and consequence, with the number of records if the state has it.
-fn warnings(
-    changes: &[&KeyChange],
-    consequence: fn(&KeyChange) -> Option<&'static str>,
-    state: &State,
-) -> Vec<Warning> {
-    let mut found: BTreeMap<(&str, &str), Vec<&ConfigTarget>> = BTreeMap::new();
+/// Reports the changes that keep a partition offline, or that let it continue with the wrong replica.
+fn check_offline_partitions(changes: &[&KeyChange], state: &mut State, review: &mut Review) {
+    let mut forgotten = Vec::new();
     for change in changes {
-        if let Some(consequence) = consequence(change) {
-            found.entry((&change.key, consequence)).or_default().push(&change.target);
+        match (change.topic_key(), &change.target) {
+            (Some(MIN_ISR), ConfigTarget::Topic(name)) => {
+                forgotten.extend(elections::forgotten_leaders(Some(name), state))
+            }
+            (Some(MIN_ISR), _) => forgotten.extend(elections::forgotten_leaders(None, state)),
+            (Some("unclean.leader.election.enable"), _) if change.after.as_deref() == Some("true") => {
+                let topics = predict::topics_of(change, &state.facts);
+                let partitions =
+                    all_partitions(topics.iter().filter_map(|name| predict::topic(&state.facts, name)));
+                if let Some(reason) =
+                    partitions.iter().find_map(|name| elections::erased_records(name, state))
+                {
+                    review.refuse(reason, &[elections::ELECT_FIRST]);
+                }
+            }
+            _ => {}
         }
     }
-    let warning = |((key, consequence), targets): ((&str, &str), Vec<&ConfigTarget>)| {
+    if !forgotten.is_empty() {
+        review.raise(Risk::Lossy);
+        review.warn_by_topic(forgotten);
+    }
+}
+
+/// Returns the consequences of a change for all topics that it reaches, and for connections.
+fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static str)> {
+    let (unknown, names) = (Settings::new(), predict::topics_of(change, &state.facts));
+    let topics = names.iter().map(|name| state.facts.topic_configs.get(name).unwrap_or(&unknown));
+    // A default also reaches the topics that are hidden or created later.
+    let others = (names.is_empty() || state.hides_topics).then_some(&unknown);
+    topics
+        .chain(others)
+        .flat_map(|topic| limits::of_topic(change, topic))
+        .chain(limits::of_connections(change))
+        .collect()
+}
+
+/// Adds one warning for each config and consequence, the losses first, with the number of records if the state has it.
+fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Review) {
+    let mut found: BTreeMap<_, Vec<&ConfigTarget>> = BTreeMap::new();
+    for change in changes {
+        for (risk, consequence) in consequences(change, state) {
+            review.raise(risk);
+            found
+                .entry((risk != Risk::Lossy, change.key.as_str(), consequence))
+                .or_default()
+                .push(&change.target);
+        }
+    }
+    review.warn(found.into_iter().map(|((is_harmless, key, consequence), targets)| {
         let of = match targets.as_slice() {
             [one] => one.to_string(),
             many => counted(many.len(), "resource"),
@@ -71,16 +111,19 @@ fn warnings(
             _ => None,
         };
         let count = targets.iter().map(expiring).sum::<Option<i64>>();
-        let at_once = count.map_or(String::new(), |count| format!(" ({count} at present)"));
-        Warning {
-            text: format!("{key} of {of}: {consequence}{at_once}"),
-            key: Some(format!("{key}: {consequence}")),
+        let text = format!(
+            "{key} of {of}: {consequence}{}",
+            count.map_or(String::new(), |count| format!(" ({count} at present)"))
+        );
+        if is_harmless {
+            Warning::of_diagnosis(text)
+        } else {
+            Warning::keyed(text, format!("{key}: {consequence}"))
         }
-    };
-    found.into_iter().map(warning).collect()
+    }));
 }
 
-fn effect(change: &KeyChange, name: TargetName) -> String {
+fn effect(change: &KeyChange, name: TargetName, state: &State) -> String {
     let (old, new) = match change.is_sensitive {
         true => ("(secret)".to_owned(), "(secret)".to_owned()),
         false => (
@@ -89,7 +132,12 @@ fn effect(change: &KeyChange, name: TargetName) -> String {
         ),
     };
     let reload = if change.reloads_file() { "; the broker loads the file again" } else { "" };
-    format!("{}: {}: {old} -> {new}{reload}", name(&change.target), change.key)
+    let topic = state.facts.topic_configs.get(&change.target.resource().1);
+    let missing = topic.and_then(|topic| limits::missing_policy(&change.key, topic));
+    let idle = missing
+        .map(|policy| format!("; no effect unless cleanup.policy includes {policy}"))
+        .unwrap_or_default();
+    format!("{}: {}: {old} -> {new}{reload}{idle}", name(&change.target), change.key)
 }
 
 fn operation(target: &ConfigTarget) -> Operation {

@@ -65,8 +65,12 @@ pub fn name_groups(groups: &[GroupOffsets]) -> String {
 
 fn effect(group: &str, edit: &OffsetEdit) -> String {
     let show = |offset: Option<i64>| offset.map_or_else(|| "nothing".to_owned(), |offset| offset.to_string());
-    let mut parts =
-        vec![format!("{group} {}: {} -> {}", edit.partition, show(edit.before), show(edit.after))];
+    let mut parts = vec![format!(
+        "{group} {}: {} -> {}",
+        edit.partition,
+        show(edit.before.as_ref().map(|it| it.offset.0)),
+        show(edit.after.as_ref().map(|it| it.offset.0))
+    )];
     match edit.skipped {
         0 => {}
         ..0 => parts.push(format!("reads {} again", counted(edit.skipped.saturating_neg(), "record"))),
@@ -81,7 +85,11 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
     let hidden = "offsets in topics that this user may not describe are deleted too, and cannot be restored";
     review.warn(state.hides_offsets.then(|| hidden.to_owned()));
     let effect = |DeletedGroup { group, group_type, state, offsets }: &DeletedGroup| {
-        format!("{group}: {group_type} group, {state}, offsets in {}", counted(*offsets, "partition"))
+        format!(
+            "{group}: {} group, {state}, offsets in {}; its consumers will start at auto.offset.reset",
+            group_type.name(),
+            counted(offsets.len(), "partition")
+        )
     };
     Step {
         effects: groups.iter().map(effect).collect(),
@@ -95,6 +103,9 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
 }
 
 pub(super) fn remove_members(group: &str, members: &[RemovedMember], remaining: usize) -> Step {
+    if members.is_empty() {
+        return Step::default();
+    }
     let effect = |RemovedMember { name, client, partitions }: &RemovedMember| match client {
         Some((id, host)) => format!("{name}: {id} at {host}, {}", counted(*partitions, "partition")),
         None => format!("{name}: not in the group"),

@@ -3,18 +3,23 @@
 //! ```text
 //! Intent -> read (the state that it touches) -> review (pure) -> Review
 //! ```
-//! [`review`] applies the steps to a [`State`], one after the other. The file of each kind of step describes it and updates
-//! the state. Then two rules look at that state, whatever the step was: [`writes`] finds the partitions that stop taking
-//! writes, and [`access`] finds who is locked out.
+//! [`review`] applies the steps to a [`State`], one after the other. The file of each kind of step describes it, names its
+//! direct losses, and updates the facts with [`predict`]. Then two files look at that state, whatever the step was:
+//! [`judge`] runs the diagnosis, and [`access`] finds who is locked out.
 
 mod access;
 mod acls;
 mod configs;
 pub mod copies;
+mod elections;
+pub mod features;
 pub mod groups;
+mod judge;
+mod limits;
 mod lockout;
 mod moves;
 mod nodes;
+mod predict;
 pub mod read;
 mod resend;
 mod schemas;
@@ -26,7 +31,6 @@ mod transactions;
 mod users;
 pub mod verdict;
 pub mod wait;
-mod writes;
 
 use kr_client::safety::Operation;
 
@@ -35,15 +39,45 @@ use self::state::State;
 pub use self::verdict::{Review, Risk};
 use self::verdict::{Step, Warning};
 use crate::change::{Change, Intent, Source};
+use crate::error::OpsError;
+
+/// Changes with their review. Only these can be sent, and they cannot be edited any more.
+pub struct Reviewed {
+    intent: Intent,
+    review: Review,
+}
+
+impl Reviewed {
+    /// Reviews the changes for a cluster in this state.
+    pub fn of(state: &State, intent: Intent) -> Self {
+        Self { review: review(state, &intent), intent }
+    }
+
+    /// Returns the changes.
+    pub fn intent(&self) -> &Intent {
+        &self.intent
+    }
+
+    /// Returns the verdict.
+    pub fn review(&self) -> &Review {
+        &self.review
+    }
+
+    /// Fails with exit code 6 if the changes are refused.
+    pub fn check(&self) -> Result<(), OpsError> {
+        self.review.check()?;
+        self.intent.accepted.iter().try_for_each(|accepted| self.review.check_accepted(accepted))
+    }
+}
 
 /// Reviews the changes for a cluster in this state.
-pub fn review(before: &State, intent: &Intent) -> Review {
+fn review(before: &State, intent: &Intent) -> Review {
     let mut review = Review::default();
     let mut state = before.clone();
-    let mut writes = writes::Watch::new(before);
+    let mut judge = judge::Judge::new(&before.facts);
     let mut actions = Vec::new();
     for (index, change) in intent.changes.iter().enumerate() {
-        writes::wait_for(&wait::awaited(change, &state), &mut state, &mut review);
+        wait::expect(change, &mut state, &mut review);
         let step = step(change, &mut state, &mut review);
         if step.is_empty() {
             // An undo repeats its requests even if a broker already shows the old values.
@@ -51,10 +85,11 @@ pub fn review(before: &State, intent: &Intent) -> Review {
             continue;
         }
         actions.push(review.add(step));
-        writes.check_step(&state, &mut review);
+        judge.check_step(&state, &mut review);
         access::check(before, &state, intent, index, &mut review);
     }
-    writes.check_end(before, state, &mut review);
+    judge.check_end(&mut state, &mut review);
+    moves::warn_of_stalled(&state, &mut review);
     review.action = intent.action.clone().unwrap_or_else(|| actions.join(", "));
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);
@@ -72,7 +107,7 @@ pub fn review(before: &State, intent: &Intent) -> Review {
 /// Describes one step, and applies it to the state.
 fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
     match change {
-        Change::CreateTopics(topics) => topics::create(topics, state, review),
+        Change::CreateTopics(topics) => topics::create(topics, state),
         Change::AddPartitions(increases) => topics::add_partitions(increases, state, review),
         Change::TrimPartitions(trims) => topics::trim(trims, state, review),
         Change::DeleteTopics(topics) => topics::delete(topics, state, review),
@@ -80,22 +115,22 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::MoveReplicas(moves) => moves::start(moves, state, review),
         Change::CancelMoves(under_way) => moves::cancel(under_way, state, review),
         Change::MoveDirectories(moves) => moves::between_directories(moves),
-        Change::ElectLeaders(election, leaders) => moves::elect(*election, leaders, review),
+        Change::ElectLeaders(election, partitions) => elections::elect(*election, partitions, state, review),
         Change::AddAcls(acls) => acls::add(acls, &mut state.access, review),
         Change::RemoveAcls(acls) => acls::remove(acls, &mut state.access, review),
         Change::SetCredentials(credentials) => users::set_credentials(credentials, review),
         Change::DeleteCredentials(credentials) => {
             users::delete_credentials(credentials, &state.access, review)
         }
-        Change::SetQuotas(quotas) => users::set_quotas(quotas),
-        Change::CreateToken(owner) => users::create_token(owner.as_deref()),
-        Change::RenewTokens(ids) => users::renew_tokens(ids),
-        Change::ExpireTokens(ids) => users::expire_tokens(ids),
+        Change::SetQuotas(quotas) => users::set_quotas(quotas, review),
+        Change::CreateToken { owner, .. } => users::create_token(owner.as_ref()),
+        Change::RenewTokens(tokens, _) => users::renew_tokens(tokens),
+        Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens),
         Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups) },
         Change::SetOffsets(groups) => groups::set_offsets(groups),
         Change::CopyRecords(copy) => copies::copy(copy, review),
         Change::DeleteGroups(groups) => groups::delete(groups, state, review),
-        Change::RemoveMembers { group, members, remaining } => {
+        Change::RemoveMembers { group, members, remaining, .. } => {
             groups::remove_members(group, members, *remaining)
         }
         Change::ResendRecords(records) => resend::send(records, review),
@@ -103,11 +138,13 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::FenceProducer { transactional_id, producer_id, is_open, partitions } => {
             transactions::fence(transactional_id, *producer_id, *is_open, partitions)
         }
-        Change::SetFeatures(direction, levels) => nodes::set_features(*direction, levels),
+        Change::SetFeatures(direction, levels) => nodes::set_features(*direction, levels, state, review),
         Change::AddVoter { id, directory, endpoints, before } => {
-            nodes::add_voter(*id, directory, endpoints, before)
+            nodes::add_voter(*id, *directory, endpoints, before)
         }
-        Change::RemoveVoter { id, is_leader, after } => nodes::remove_voter(*id, *is_leader, after, review),
+        Change::RemoveVoter { id, is_leader, after, .. } => {
+            nodes::remove_voter(*id, *is_leader, after, review)
+        }
         Change::UnregisterBroker(id) => nodes::unregister_broker(*id, state, review),
         Change::UnregisterController(id) => {
             nodes::unregister("controller", *id, Operation::CONTROLLER_UNREGISTER)

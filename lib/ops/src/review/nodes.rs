@@ -1,18 +1,26 @@
 //! Steps that change the nodes of a cluster: feature levels, voters and registrations.
 
+use kr_client::Address;
 use kr_client::admin::UpgradeType;
 use kr_client::safety::Operation;
 use kr_health::FaultTolerance;
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, downgrade_loses_metadata};
 use kr_text::count::counted;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{DirectoryId, NodeId};
 
-use super::state::State;
+use super::features::enables_eligible_leaders;
+use super::predict;
+use super::state::{MIN_ISR, State};
 use super::verdict::{Review, Risk, Step};
 use crate::change::FeatureLevel;
 use crate::cluster::feature::format_level;
 
-pub fn set_features(direction: UpgradeType, levels: &[FeatureLevel]) -> Step {
+pub fn set_features(
+    direction: UpgradeType,
+    levels: &[FeatureLevel],
+    state: &State,
+    review: &mut Review,
+) -> Step {
     let effect = |FeatureLevel { name, before, after }: &FeatureLevel| {
         format!("{name}: {} -> {}", format_level(name, *before), format_level(name, *after))
     };
@@ -25,6 +33,13 @@ pub fn set_features(direction: UpgradeType, levels: &[FeatureLevel]) -> Step {
         effects.push("the metadata format changes: this cannot be undone".to_owned());
         effects.push("nodes with an older version can no longer join the cluster".to_owned());
     }
+    if enables_eligible_leaders(levels) {
+        effects.push(format!("{MIN_ISR} of single brokers and of their files no longer applies"));
+        let unknown = format!(
+            "topics without their own {MIN_ISR} get the value of the active controller, which may be 1; first run `kr broker config set --default {MIN_ISR}=N`"
+        );
+        review.warn(state.cluster_min_isr.is_none().then_some(unknown));
+    }
     let moves_voters = levels.iter().any(|level| level.name == KRAFT_VERSION);
     if moves_voters {
         effects.push("the set of voters moves into the metadata log: this cannot be undone".to_owned());
@@ -36,8 +51,15 @@ pub fn set_features(direction: UpgradeType, levels: &[FeatureLevel]) -> Step {
     Step { effects, targets, ..Step::new(action, Operation::FEATURE_UPDATE, risk) }
 }
 
-pub fn add_voter(id: NodeId, directory: &str, endpoints: &[String], before: &FaultTolerance) -> Step {
+pub fn add_voter(
+    id: NodeId,
+    directory: DirectoryId,
+    endpoints: &[(String, Address)],
+    before: &FaultTolerance,
+) -> Step {
     let voters = before.voters + 1;
+    let endpoints: Vec<String> =
+        endpoints.iter().map(|(name, address)| format!("{name}://{address}")).collect();
     let mut effects = vec![
         format!("directory {directory}, {}", endpoints.join(", ")),
         format!(
@@ -78,14 +100,19 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
 }
 
 pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> Step {
-    if state.live_brokers.remove(&id) {
+    if predict::is_live(&state.facts, id) {
         review.refuse("it is running".to_owned(), &["stop it first, or use --unsafe"]);
     }
-    let mut replicas = 0;
-    for partition in state.topics.values_mut().flat_map(|topic| topic.partitions.values_mut()) {
-        replicas += usize::from(partition.replicas.contains(&id));
-        partition.isr.retain(|node| *node != id);
-    }
+    let of_broker = || state.facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
+    let (replicas, offline) =
+        (of_broker().count(), of_broker().filter(|(_, partition)| partition.leader.is_none()).count());
+    review.warn((offline > 0).then(|| {
+        format!(
+            "broker {id} may have the last records of {}: first see `kr partition explain`",
+            counted(offline, "offline partition")
+        )
+    }));
+    predict::remove_broker(&mut state.facts, id);
     let assigned = || {
         format!(
             "{} still assigned to broker {id}: see `kr reassign plan drain {id}`",

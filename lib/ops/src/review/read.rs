@@ -1,50 +1,83 @@
 //! Reads the state that changes touch. It sends no request that changes the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
+use kr_client::admin::ClusterNode;
 use kr_client::admin::{
-    AclFilter, AclIndex, AclOperation, ConfigDetail, ConfigSource, ConfigTarget, Listing, NewTopic,
-    OffsetSpec, ResourceType, TopicPartition, list_items,
+    AclFilter, AclIndex, AclOperation, ConfigTarget, Listing, NewTopic, OffsetSpec, ResourceType,
+    TopicPartition,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::connection::{CertificateView, distinguished_name, identity};
 use kr_client::{Client, Error};
 use kr_collections::CollectMap as _;
+use kr_collections::OrderBy as _;
+use kr_health::collect::{self, config_values};
+use kr_health::nodes::Settings;
+use kr_health::{Data, Facts};
 use kr_kafka::acl::VISIBILITY_PROBE;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::scram::ScramMechanism;
+use kr_kafka::throttle_keys::RATES;
 use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::NodeId;
+use tokio::time::timeout;
 
-use super::state::{AccessState, Caller, MIN_ISR, Moving, PartitionState, ScramLogin, State, TopicState};
+use super::features::enables_eligible_leaders;
+use super::limits;
+use super::state::{AccessState, Caller, MIN_ISR, ScramLogin, State};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;
 use crate::change::Change;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
+use crate::partition::observe;
 use crate::reassign::throttle;
 use crate::topic::lookup::existing_topics;
-use crate::topic::measure::{self, Ends, broker_number, caps_min_isr};
+use crate::topic::measure::{self, Ends, caps_min_isr};
 use crate::topic::usage::known_readers;
+
+/// Maximum time to wait for data that only adds warnings.
+const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // This discards the gaps that the client has noted, so it comes first.
     let access = access(client, changes).await?;
     let mut state = State { access, ..partitions(client, changes).await? };
+    read_offline_partitions(client, &mut state).await;
     for change in changes {
         match change {
             Change::CreateTopics(topics) => read_defaults(client, topics, &mut state).await,
+            Change::AddPartitions(increases) => {
+                let topics: Vec<&str> = increases.iter().map(|more| more.topic.as_str()).collect();
+                state.readers = optional(client, known_readers(client, &topics)).await.0;
+            }
+            Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
+                let mut values = optional(
+                    client,
+                    config_values(client, [ConfigTarget::BrokerDefault].into_iter(), &[MIN_ISR]),
+                )
+                .await;
+                state.cluster_min_isr = values.pop_first().and_then(|(_, mut values)| values.remove(MIN_ISR));
+            }
             Change::TrimPartitions(trims) if !trims.is_empty() => {
                 let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
                 let (readers, knows_all) = known_readers(client, &Vec::from_iter(topics)).await;
                 (state.readers, state.hides_readers) = (readers, !knows_all);
             }
             Change::SetConfigs(changes, _) => {
-                state.expiring_records.extend(expiring_records(client, changes).await)
+                state.expiring_records.extend(expiring_records(client, changes).await);
+                if changes.iter().any(|change| {
+                    matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
+                }) {
+                    read_broker_configs(client, &mut state.facts).await;
+                }
             }
             Change::MoveReplicas(moves) if !moves.moves.is_empty() => {
-                if let Some(rate) = moves.throttle {
+                if let Some(rate) = moves.how.throttle {
                     throttle::check_rights(client, &throttle::limits(&moves.moves, rate)).await?;
                 }
             }
@@ -75,13 +108,18 @@ fn touched(changes: &[Change]) -> Touched<'_> {
                 touched.names.extend(moves.moves.iter().map(|one| &*one.partition.topic))
             }
             Change::CancelMoves(under_way) => touched.names.extend(under_way.keys().map(|name| &*name.topic)),
+            Change::ElectLeaders(_, partitions) => {
+                touched.names.extend(partitions.iter().map(|name| &*name.topic))
+            }
             Change::UnregisterBroker(_) => touched.is_all = true,
             Change::SetConfigs(changes, _) => {
-                for change in changes.iter().filter(|change| change.key == MIN_ISR && !change.is_idle()) {
+                for change in changes.iter().filter(|change| !change.is_idle()) {
                     match &change.target {
                         ConfigTarget::Topic(name) => touched.names.extend([name.as_str()]),
-                        ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault => touched.is_all = true,
-                        _ => {}
+                        _ => {
+                            touched.is_all |=
+                                change.topic_key().is_some() || RATES.contains(&change.key.as_str())
+                        }
                     }
                 }
             }
@@ -93,87 +131,95 @@ fn touched(changes: &[Change]) -> Touched<'_> {
 
 /// Reads the topics that the changes touch, with their reassignments and the brokers that run.
 pub(super) async fn partitions(client: &Client, changes: &[Change]) -> Result<State, Error> {
-    let Touched { names, is_all } = touched(changes);
-    if names.is_empty() && !is_all {
-        return Ok(State::default());
+    let (Touched { names, is_all }, mut state) = (touched(changes), State::default());
+    if client.options().controllers {
+        return Ok(State { hides_topics: is_all, ..state });
     }
-    let topics: Vec<Topic> = if is_all {
-        client.list_topics().await?
-    } else {
-        let described = client.describe_topics(&Vec::from_iter(names)).await?;
-        described.into_iter().filter_map(|(_, topic)| topic.ok()).collect()
-    };
-    let live_brokers = client.view().brokers().map(|broker| broker.id).collect();
-    let mut state = State {
-        live_brokers,
-        caps_min_isr: caps_min_isr(client).await,
-        hides_topics: is_all && client.hidden(Listing::Topics).await.is_some(),
-        topics: topics.iter().map(|topic| (topic.name.clone(), topic_state(topic))).collect_map(),
-        ..State::default()
-    };
-    // Without the list, the new replicas of a moving partition count as failed ones.
-    for (name, moving) in client.reassignments_of(&topics).await.under_way {
-        let Some(partition) = state.partition_mut(&name) else { continue };
-        let (origin, target) = (moving.origin(), moving.target());
-        partition.moving = Some(Moving { origin, target, is_own: false, is_brief: false });
-        partition.replicas = moving.replicas;
+    let mut topics = Vec::new();
+    if is_all {
+        topics = client.list_topics().await?;
+        state.hides_topics = client.hidden(Listing::Topics).await.is_some();
+    } else if !names.is_empty() {
+        topics.extend(
+            client
+                .describe_topics(&Vec::from_iter(names))
+                .await?
+                .into_iter()
+                .filter_map(|(_, topic)| topic.ok()),
+        );
     }
-    read_configs(client, &mut state.topics).await;
+    topics.order_by(|one, other| one.name.cmp(&other.name));
+    let targets: Vec<_> = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
+    let (reassignments, (topic_configs, _), caps_min_isr) = tokio::join!(
+        client.reassignments_of(&topics),
+        collect::configs(client, &targets, None),
+        caps_min_isr(client)
+    );
+    let view = client.view();
+    let brokers = view.brokers().map(|it| ClusterNode {
+        id: it.id,
+        address: it.address.clone(),
+        rack: it.rack.clone(),
+        is_fenced: None,
+    });
+    state.facts = Facts {
+        unknown: [Data::Topics].into(),
+        brokers: brokers.collect(),
+        topics,
+        topic_configs,
+        caps_min_isr,
+        // Without the list, the new replicas of a moving partition count as failed ones.
+        under_way: Some(reassignments.under_way),
+        ..Facts::default()
+    };
     Ok(state)
 }
 
-fn topic_state(topic: &Topic) -> TopicState {
-    let partitions = topic.partitions.iter().map(|partition| {
-        let (replicas, isr) = (partition.replicas.clone(), partition.isr.clone());
-        (partition.id, PartitionState { replicas, isr, moving: None })
-    });
-    TopicState {
-        partitions: partitions.collect_map(),
-        is_internal: topic.is_internal,
-        ..TopicState::default()
+/// Reads the logs and the eligible leader replicas of the partitions without a leader.
+async fn read_offline_partitions(client: &Client, state: &mut State) {
+    let offline = state.facts.partitions().filter(|(_, partition)| partition.leader.is_none());
+    let offline: Vec<_> =
+        offline.map(|(topic, partition)| TopicPartition::new(topic.name.as_str(), partition.id)).collect();
+    if !offline.is_empty() {
+        state.logs = observe::replicas(client, &state.facts.topics, &offline, &BTreeSet::new()).await;
+        state.facts.eligible = crate::facts::eligible_replicas(client, &state.facts.topics).await;
     }
 }
 
-async fn read_configs(client: &Client, topics: &mut BTreeMap<String, TopicState>) {
-    const POLICY: &str = "cleanup.policy";
-    let targets: Vec<ConfigTarget> = topics.keys().cloned().map(ConfigTarget::Topic).collect();
-    let detail = ConfigDetail { keys: Some(&[MIN_ISR, POLICY]), ..ConfigDetail::default() };
-    for (target, configs) in client.describe_all_configs(&targets, detail).await.unwrap_or_default() {
-        let Some(topic) = topics.get_mut(&target.resource().1) else { continue };
-        for config in configs.into_iter().flatten() {
-            let value = config.value.as_deref().unwrap_or_default();
-            if config.name == MIN_ISR {
-                topic.min_isr = value.trim().parse().ok();
-                topic.has_own_min_isr = config.source == ConfigSource::Topic;
-            } else if config.name == POLICY {
-                topic.is_compacted = list_items(value).any(|policy| policy == "compact");
-            }
-        }
-    }
+/// Reads data that only adds warnings. A change needs neither the right to it nor the brokers that have it.
+async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) -> T {
+    client.without_gaps(timeout(client.patience(OPTIONAL_WAIT), read)).await.unwrap_or_default()
 }
 
-/// Reads the defaults that new topics depend on. The default of `min.insync.replicas` counts only if the brokers would
-/// reject writes, because small topics are common in clusters whose default is meant for three replicas.
+async fn read_broker_configs(client: &Client, facts: &mut Facts) {
+    let brokers: Vec<_> = facts.in_service().map(|broker| ConfigTarget::Broker(broker.id)).collect();
+    let (configs, _) = optional(client, collect::configs(client, &brokers, None)).await;
+    facts.nodes.configs = configs
+        .into_iter()
+        .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
+        .collect_map();
+}
+
+/// Reads the defaults that new topics depend on.
 async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) {
-    state.caps_min_isr = caps_min_isr(client).await;
-    if !state.caps_min_isr {
-        state.default_min_isr = broker_number(client, MIN_ISR).await;
-    }
-    let needs_default = |topic: &NewTopic| {
-        (state.default_min_isr.is_some() || topic.configs.contains_key(MIN_ISR))
-            && topic.assignments.is_empty()
-            && topic.replication_factor.is_none()
+    const KEYS: &[&str] = &[MIN_ISR, "default.replication.factor"];
+    let is_complete = |topic: &NewTopic| {
+        topic.configs.contains_key(MIN_ISR)
+            && (topic.replication_factor.is_some() || !topic.assignments.is_empty())
     };
-    if topics.iter().any(needs_default) {
-        state.default_replicas = broker_number(client, "default.replication.factor").await;
+    if let Some(broker) = state.facts.brokers.first().filter(|_| !topics.iter().all(is_complete)) {
+        let (mut configs, _) =
+            optional(client, collect::configs(client, &[ConfigTarget::Broker(broker.id)], Some(KEYS))).await;
+        state.defaults = configs.pop_first().unwrap_or_default().1;
     }
 }
 
 /// Counts the records that are older than the shorter `retention.ms` of their topics. Unknown topics are left out.
 async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<String, i64> {
     let now_ms = Timestamp::now().as_millisecond();
-    let shorter =
-        changes.iter().filter(|change| change.key == "retention.ms" && change.loses_data().is_some());
+    let shorter = changes.iter().filter(|change| {
+        change.key == "retention.ms" && !limits::of_topic(change, &Settings::new()).is_empty()
+    });
     let limits: BTreeMap<&str, i64> = shorter
         .filter_map(|change| match (&change.target, change.after.as_ref()?.parse::<i64>()) {
             (ConfigTarget::Topic(name), Ok(retention_ms)) => {

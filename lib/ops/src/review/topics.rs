@@ -1,6 +1,6 @@
 //! Steps that create, grow, trim and delete topics, and the records that they lose.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_client::admin::{NewTopic, TopicPartition};
@@ -9,9 +9,9 @@ use kr_client::safety::Operation;
 use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 
-use super::state::{MIN_ISR, State};
+use super::predict;
+use super::state::State;
 use super::verdict::{Review, Risk, Step, Warning};
-use super::writes::too_few_replicas;
 use crate::change::{PartitionIncrease, Trim};
 use crate::topic::internal::application_of;
 use crate::topic::readers::Reader;
@@ -23,15 +23,8 @@ const KEYS_MOVE: &str = "existing keys may move to other partitions: their new r
 const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers look for committed offsets and \
         transactions in the wrong partitions";
 
-pub fn create(topics: &[NewTopic], state: &State, review: &mut Review) -> Step {
-    let too_few = |topic: &NewTopic| {
-        let min_isr =
-            topic.configs.get(MIN_ISR).map_or(state.default_min_isr, |value| value.trim().parse().ok())?;
-        let factor = topic.replication_factor.and_then(|factor| usize::try_from(factor).ok());
-        let replicas = topic.assignments.iter().map(Vec::len).min().or(factor).or(state.default_replicas)?;
-        too_few_replicas(&topic.name, (replicas, min_isr), state.caps_min_isr)
-    };
-    review.warn(topics.iter().filter_map(too_few));
+pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
+    topics.iter().for_each(|topic| predict::create_topic(&mut state.facts, topic, &state.defaults));
     let effect = |topic: &NewTopic| {
         let number = |number: Option<String>| number.unwrap_or_else(|| "the default number of".to_owned());
         let (partitions, replicas) = match topic.assignments.first() {
@@ -60,7 +53,7 @@ pub fn create(topics: &[NewTopic], state: &State, review: &mut Review) -> Step {
     }
 }
 
-pub fn add_partitions(increases: &[PartitionIncrease], state: &State, review: &mut Review) -> Step {
+pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review: &mut Review) -> Step {
     let added: usize = increases.iter().map(|increase| increase.after.saturating_sub(increase.before)).sum();
     let of = match increases {
         [one] => format!("topic \"{}\"", one.topic),
@@ -70,13 +63,15 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &State, review: &m
     let mut step =
         Step { partitions: added, ..Step::new(action, Operation::TOPIC_ADD_PARTITIONS, Risk::Careful) };
     let mut warnings = Vec::new();
-    for PartitionIncrease { topic: name, before, after, .. } in increases {
+    for PartitionIncrease { topic: name, before, after, assignments, .. } in increases {
+        predict::add_partitions(&mut state.facts, name, assignments);
+        let policy = state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"));
         step.targets.push(name.clone());
         step.effects.push(format!(
             "{name}: from {before} to {}; this cannot be undone",
             counted(*after, "partition")
         ));
-        match (state.topics.get(name), application_of(name)) {
+        match (predict::topic(&state.facts, name), application_of(name)) {
             (Some(topic), _) if topic.is_internal => {
                 step.risk = Risk::Lossy;
                 warnings.push(format!("{name}: {COORDINATORS_MOVE}"));
@@ -86,7 +81,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &State, review: &m
                     "{name}: {application} may depend on the number of partitions of its internal topic"
                 ));
             }
-            (Some(topic), None) if topic.is_compacted => {
+            _ if policy.is_some_and(|policy| policy.value.contains("compact")) => {
                 warnings.push(format!(
                     "{name}: the topic is compacted: old values of keys that move are never removed"
                 ));
@@ -96,6 +91,12 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &State, review: &m
     }
     review.warn(increases.first().map(|_| KEYS_MOVE.to_owned()));
     review.warn(warnings);
+    review.warn(state.readers.iter().map(|reader| {
+        Warning::of_diagnosis(format!(
+            "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
+            reader.group.id
+        ))
+    }));
     step
 }
 
@@ -137,8 +138,9 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     let action = format!("delete {}", counted(topics.len(), "topic"));
     let mut step = Step::new(action, Operation::TOPIC_DELETE, Risk::Lossy);
     let now = Timestamp::now();
+    let deleted: BTreeSet<&String> = topics.iter().map(|(topic, _)| &topic.name).collect();
+    state.facts.topics.retain(|topic| !deleted.contains(&topic.name));
     for (topic, usage) in topics {
-        state.topics.remove(&topic.name);
         step.targets.push(topic.name.clone());
         step.effects.push(format!("deletes {}", usage.line(topic, now)));
     }
@@ -176,10 +178,10 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
     );
     // Retention lowers the number of records by itself, but only a write raises the end offsets.
     let written = usage.written.map_or("an unknown offset".to_owned(), |sum| sum.to_string());
-    Some(Warning {
+    Some(Warning::keyed(
         text,
-        key: Some(format!("deletes {} up to {written}, read by [{}]", topic.name, usage.groups.join(", "))),
-    })
+        format!("deletes {} up to {written}, read by [{}]", topic.name, usage.groups.join(", ")),
+    ))
 }
 
 fn lost_records(count: Option<i64>) -> String {

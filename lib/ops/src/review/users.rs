@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::QuotaEntity;
+use kr_client::admin::{Principal, QuotaEntity};
 use kr_client::safety::Operation;
 use kr_client::undo::QuotaBefore;
 use kr_kafka::scram::ScramMechanism;
 use kr_text::count::counted;
 
+use super::limits;
 use super::state::AccessState;
 use super::verdict::{Review, Risk, Step, Warning};
-use crate::change::{NewCredential, Password};
+use crate::change::{NewCredential, Password, Token};
+use crate::passwords::PasswordSource;
 
 /// Returns the name if there is one, and otherwise their number.
 fn one_or_many(names: &[String], noun: &str, describe: fn(&str) -> String) -> String {
@@ -21,9 +23,11 @@ fn one_or_many(names: &[String], noun: &str, describe: fn(&str) -> String) -> St
 }
 
 pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> Step {
-    let effect = |NewCredential { user, mechanism, replaces, password }: &NewCredential| {
+    let effect = |NewCredential { user, mechanism, replaces, password, .. }: &NewCredential| {
         let source = match password {
-            Password::Deferred(reference) if !reference.is_empty() => format!(", from {reference}"),
+            Password::Deferred(PasswordSource { reference: Some(reference), .. }) => {
+                format!(", from {reference}")
+            }
             _ => String::new(),
         };
         let change = if *replaces { "the password is replaced" } else { "a new credential" };
@@ -75,12 +79,20 @@ pub fn delete_credentials(
     }
 }
 
-pub fn set_quotas(quotas: &[QuotaBefore]) -> Step {
+pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
     let entity = |quota: &QuotaBefore| QuotaEntity(quota.entity.clone()).to_string();
     let value = |value: Option<f64>| value.map_or("none".to_owned(), |value| value.to_string());
     let effect = |quota: &QuotaBefore| {
         format!("{}: {}: {} -> {}", entity(quota), quota.key, value(quota.before), value(quota.after))
     };
+    review.warn(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
+        Warning::of_diagnosis(format!(
+            "{} of {}: {} per second is so low that clients will time out",
+            quota.key,
+            entity(quota),
+            value(quota.after)
+        ))
+    }));
     let mut targets: Vec<String> = quotas.iter().map(entity).collect();
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));
@@ -91,27 +103,27 @@ pub fn set_quotas(quotas: &[QuotaBefore]) -> Step {
     }
 }
 
-pub fn create_token(owner: Option<&str>) -> Step {
-    let owner = owner.unwrap_or("the current user");
+pub fn create_token(owner: Option<&Principal>) -> Step {
+    let owner = owner.map_or("the current user".to_owned(), ToString::to_string);
     Step {
         effects: vec![format!("anyone with this token has the rights of {owner}")],
-        targets: vec![owner.to_owned()],
+        targets: vec![owner],
         ..Step::new("create a delegation token".to_owned(), Operation::TOKEN, Risk::Routine)
     }
 }
 
-pub fn renew_tokens(ids: &[Option<String>]) -> Step {
-    tokens("renew", Risk::Routine, "its lifetime is extended", ids)
+pub fn renew_tokens(all: &[Token]) -> Step {
+    tokens("renew", Risk::Routine, "its lifetime is extended", all)
 }
 
-pub fn expire_tokens(ids: &[Option<String>]) -> Step {
-    tokens("expire", Risk::Lossy, "open connections that use it stay open; new ones are rejected", ids)
+pub fn expire_tokens(all: &[Token]) -> Step {
+    tokens("expire", Risk::Lossy, "open connections that use it stay open; new ones are rejected", all)
 }
 
-fn tokens(verb: &str, risk: Risk, effect: &str, ids: &[Option<String>]) -> Step {
+fn tokens(verb: &str, risk: Risk, effect: &str, all: &[Token]) -> Step {
     Step {
         effects: vec![effect.to_owned()],
-        targets: ids.iter().flatten().cloned().collect(),
-        ..Step::new(format!("{verb} {}", counted(ids.len(), "token")), Operation::TOKEN, risk)
+        targets: all.iter().filter_map(|token| token.id.clone()).collect(),
+        ..Step::new(format!("{verb} {}", counted(all.len(), "token")), Operation::TOKEN, risk)
     }
 }

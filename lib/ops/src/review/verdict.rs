@@ -2,15 +2,23 @@
 
 use std::collections::BTreeSet;
 
+use kr_client::admin::TopicPartition;
+use kr_client::cluster_view::{Partition, Topic};
 use kr_client::safety::Operation;
+use kr_collections::OrderBy as _;
+use kr_health::Facts;
+use kr_text::count::counted;
+use serde::Serialize;
 
 use crate::error::{Kind, OpsError};
+use crate::reassign::ids;
 
 /// Maximum number of new consequences that the refusal of a saved plan names.
 const CONSEQUENCES_NAMED: usize = 3;
 
 /// Risk of a change. It decides whether the user has to confirm.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Risk {
     /// Only adds something; never asks.
     #[default]
@@ -40,6 +48,35 @@ pub struct Review {
     pub targets: Vec<String>,
     /// Number of partitions that are changed one by one. `max_blast` limits it like the targets.
     pub partitions: usize,
+    /// Partitions that change, as they will be in the end.
+    pub predicted: Vec<PredictedPartition>,
+}
+
+/// Partition after a change, once its reassignment has run as far as it can.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PredictedPartition {
+    topic: String,
+    partition: i32,
+    leader: Option<i32>,
+    replicas: Vec<i32>,
+    isr: BTreeSet<i32>,
+    min_insync_replicas: Option<i32>,
+    /// True if its reassignment cannot finish.
+    reassigning: bool,
+}
+
+impl PredictedPartition {
+    pub(super) fn of(facts: &Facts, topic: &Topic, partition: &Partition) -> Self {
+        Self {
+            topic: topic.name.clone(),
+            partition: partition.id.0,
+            leader: partition.leader.map(|id| id.0),
+            replicas: ids(&partition.replicas),
+            isr: ids(&partition.isr).into_iter().collect(),
+            min_insync_replicas: facts.min_isr(topic).map(|min| min.configured),
+            reassigning: facts.reassignment(topic, partition).is_some(),
+        }
+    }
 }
 
 /// Consequence that the user must see, also in a dry run and with `--yes`.
@@ -47,20 +84,31 @@ pub struct Review {
 pub struct Warning {
     /// Description.
     pub text: String,
-    /// Identity of the consequence, without the figures that change by themselves. `None` if it does no harm.
-    pub key: Option<String>,
+    /// Identities of the consequences for a saved plan, without the figures that change by themselves.
+    pub keys: Vec<String>,
+    /// True if it describes no harm.
+    pub is_advice: bool,
 }
 
 impl Warning {
     /// Creates a warning that is only advice, so that a saved plan need not have it.
     pub(super) fn advice(text: String) -> Self {
-        Self { text, key: None }
+        Self { text, keys: Vec::new(), is_advice: true }
+    }
+
+    /// Creates a warning that a saved plan need not have, because newer releases know more rules.
+    pub(super) fn of_diagnosis(text: String) -> Self {
+        Self { is_advice: false, ..Self::advice(text) }
+    }
+
+    pub(super) fn keyed(text: String, key: String) -> Self {
+        Self { text, keys: vec![key], is_advice: false }
     }
 }
 
 impl From<String> for Warning {
     fn from(text: String) -> Self {
-        Self { key: Some(text.clone()), text }
+        Self::keyed(text.clone(), text)
     }
 }
 
@@ -104,7 +152,7 @@ impl Review {
 
     /// Returns an error with exit code 6 if the change has consequences besides the accepted ones.
     pub fn check_accepted(&self, accepted: &BTreeSet<String>) -> Result<(), OpsError> {
-        let is_new = |warning: &&Warning| warning.key.as_ref().is_some_and(|key| !accepted.contains(key));
+        let is_new = |warning: &&Warning| warning.keys.iter().any(|key| !accepted.contains(key));
         let new = self.all_warnings().filter(is_new).take(CONSEQUENCES_NAMED);
         let new: Vec<&str> = new.map(|warning| warning.text.as_str()).collect();
         if new.is_empty() {
@@ -117,7 +165,7 @@ impl Review {
 
     /// Returns the identities of all harmful consequences, for a saved plan.
     pub fn consequences(&self) -> BTreeSet<String> {
-        self.all_warnings().filter_map(|warning| warning.key.clone()).collect()
+        self.all_warnings().flat_map(|warning| warning.keys.clone()).collect()
     }
 
     fn all_warnings(&self) -> impl Iterator<Item = &Warning> {
@@ -153,6 +201,22 @@ impl Review {
         if !warnings.is_empty() && !self.warnings.contains(&warnings) {
             self.warnings.push(warnings);
         }
+    }
+
+    /// Adds warnings about partitions, with one line for each topic, and Kafka's own topics last.
+    pub(super) fn warn_by_topic(&mut self, mut warnings: Vec<(TopicPartition, Warning)>) {
+        warnings.order_by_key(|(name, _)| (name.topic.starts_with("__"), name.clone()));
+        self.warn(warnings.chunk_by(|one, other| one.0.topic == other.0.topic).map(|all| {
+            let mut first = Warning {
+                keys: all.iter().flat_map(|(_, warning)| warning.keys.clone()).collect(),
+                ..all[0].1.clone()
+            };
+            first.text.extend(
+                (all.len() > 1)
+                    .then(|| format!(" (and {} of this topic)", counted(all.len() - 1, "more partition"))),
+            );
+            first
+        }));
     }
 
     pub(super) fn refuse(&mut self, reason: String, hints: &[&'static str]) {

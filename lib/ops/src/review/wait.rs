@@ -6,30 +6,37 @@
 use std::time::Duration;
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, TopicPartition};
+use kr_client::admin::TopicPartition;
+use kr_client::cluster_view::Partition;
+use kr_health::{Facts, MinIsr, Replication};
 use kr_text::count::counted;
 
+use super::predict::{self, Placement};
 use super::read;
-use super::state::{MIN_ISR, PartitionState, State};
+use super::state::{MIN_ISR, State};
+use super::verdict::{Review, Warning};
 use crate::change::Change;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
 use crate::observer::Observer;
+use crate::topic::measure::all_partitions;
 
 /// Pause between two checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Returns the names of the topics to which a change of `min.insync.replicas` applies.
-pub(super) fn topics_of(change: &KeyChange, state: &State) -> Vec<String> {
-    match &change.target {
-        _ if change.key != MIN_ISR || change.is_idle() => Vec::new(),
-        ConfigTarget::Topic(name) => vec![name.clone()],
-        ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault => {
-            let inheriting = state.topics.iter().filter(|(_, topic)| !topic.has_own_min_isr);
-            inheriting.map(|(name, _)| name.clone()).collect()
-        }
-        _ => Vec::new(),
-    }
+/// Returns a moving partition as it is after its reassignment, if that can end.
+fn after_move(facts: &Facts, name: &TopicPartition) -> Option<Partition> {
+    let mut placement = predict::reassignment(facts, name).and_then(|_| Placement::of(facts, name))?;
+    placement.catch_up();
+    placement.moving.is_none().then_some(placement.partition)
+}
+
+/// Returns true if a partition can satisfy this minimum only after its reassignment.
+pub(super) fn needs_copy(facts: &Facts, name: &TopicPartition, min_isr: MinIsr) -> bool {
+    let is_under =
+        |partition: &Partition| Replication::of(partition, &[]).is_under_min(Some(min_isr)) == Some(true);
+    predict::partition(facts, name).is_some_and(is_under)
+        && after_move(facts, name).is_some_and(|later| !is_under(&later))
 }
 
 /// Returns the new value if a change raises `min.insync.replicas`.
@@ -40,30 +47,44 @@ pub fn raised_min_isr(change: &KeyChange) -> Option<i32> {
 }
 
 /// Returns the partitions whose reassignments must end before a step is sent.
-pub(super) fn awaited(change: &Change, state: &State) -> Vec<TopicPartition> {
-    let mut awaited = Vec::new();
-    let mut add = |name: &str, is_awaited: &dyn Fn(&PartitionState) -> bool| {
-        let partitions = state.topics.get(name).into_iter().flat_map(|topic| &topic.partitions);
-        let found = partitions.filter(|(_, partition)| is_awaited(partition));
-        awaited.extend(found.map(|(index, _)| TopicPartition::new(name, *index)));
-    };
+fn awaited(change: &Change, facts: &Facts) -> Vec<TopicPartition> {
+    let (mut awaited, partitions) = (Vec::new(), |name: &str| all_partitions(predict::topic(facts, name)));
     match change {
         Change::SetConfigs(changes, _) => {
-            for (change, value) in changes.iter().filter_map(|change| Some((change, raised_min_isr(change)?)))
+            for (change, configured) in
+                changes.iter().filter_map(|change| Some((change, raised_min_isr(change)?)))
             {
-                for name in topics_of(change, state) {
-                    add(&name, &|partition| partition.needs_copy(state.min_isr(value), &state.live_brokers));
-                }
+                let min_isr = MinIsr { configured, is_capped: facts.caps_min_isr };
+                let all = predict::topics_of(change, facts).into_iter().flat_map(|name| partitions(&name));
+                awaited.extend(all.filter(|name| needs_copy(facts, name, min_isr)));
             }
         }
         Change::AddPartitions(increases) => {
-            for increase in increases.iter().filter(|increase| increase.follows_moves) {
-                add(&increase.topic, &|partition| partition.can_finish_move(&state.live_brokers));
-            }
+            let all =
+                increases.iter().filter(|more| more.follows_moves).flat_map(|more| partitions(&more.topic));
+            awaited.extend(all.filter(|name| after_move(facts, name).is_some()));
         }
         _ => {}
     }
     awaited
+}
+
+/// Reports that a step waits for reassignments, and completes them in the state.
+pub(super) fn expect(change: &Change, state: &mut State, review: &mut Review) {
+    let partitions = awaited(change, &state.facts);
+    if partitions.is_empty() {
+        return;
+    }
+    let text =
+        format!("waits until the new replicas of {} are in sync", counted(partitions.len(), "partition"));
+    if partitions.iter().all(|name| state.own_moves.contains_key(name)) {
+        review.effects.push(text);
+    } else {
+        review.warn([Warning::advice(format!("{text}; see `kr reassign status`"))]);
+    }
+    for name in &partitions {
+        predict::update(&mut state.facts, name, |placement, _| placement.catch_up());
+    }
 }
 
 /// Waits until a step can be sent.
@@ -83,7 +104,7 @@ pub async fn until_ready(
     let mut is_reported = false;
     loop {
         let state = read::partitions(client, std::slice::from_ref(change)).await?;
-        let count = awaited(change, &state).len();
+        let count = awaited(change, &state.facts).len();
         if count == 0 {
             return Ok(());
         }

@@ -1,15 +1,13 @@
 //! Undo data of deleted topics. It has their definitions, but not their records.
 
-use std::collections::BTreeSet;
-
 use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
-use kr_client::undo::{TopicBefore, UndoData};
+use kr_client::undo::TopicBefore;
 use kr_collections::CollectMap as _;
 
 /// Returns the definitions of topics for `kr undo`, which cannot restore records.
-pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> {
+pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<Vec<TopicBefore>> {
     let targets: Vec<ConfigTarget> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();
     let described = client.describe_all_configs(&targets, ConfigDetail::default()).await.ok()?;
     let topics = client.with_target_replicas(topics.to_vec()).await;
@@ -23,16 +21,5 @@ pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> 
             configs: own.filter_map(|config| Some((config.name, config.value?))).collect_map(),
         });
     }
-    Some(UndoData::CreateTopics { topics: before })
-}
-
-/// Removes the topics that were not deleted.
-pub fn only_deleted(undo: UndoData, deleted: &BTreeSet<&str>) -> UndoData {
-    match undo {
-        UndoData::CreateTopics { mut topics } => {
-            topics.retain(|topic| deleted.contains(topic.name.as_str()));
-            UndoData::CreateTopics { topics }
-        }
-        other => other,
-    }
+    Some(before)
 }

@@ -8,7 +8,7 @@ use kr_client::undo::AclEntry;
 
 use super::value::RestoredValue;
 use crate::error::OpsError;
-use crate::report::{Failure, failures};
+use crate::send::Target;
 
 /// Returns the ACLs with their current state.
 pub async fn compare_acls(
@@ -23,7 +23,7 @@ pub async fn compare_acls(
         let show = |exists: bool| if exists { "exists" } else { "absent" }.to_owned();
         RestoredValue {
             target: acl.to_string(),
-            owner: None,
+            object: Target::Acl(acl.clone()),
             now: show(exists),
             then: show(is_wanted),
             is_as_left: exists != is_wanted,
@@ -32,21 +32,4 @@ pub async fn compare_acls(
     let gone = added.iter().map(|entry| step(entry, false));
     let back = removed.iter().map(|entry| step(entry, true));
     Ok(gone.chain(back).collect())
-}
-
-/// First restores the removed ACLs, so that no access is lost in between, then removes the added ones.
-pub async fn apply(
-    client: &Client,
-    added: &[AclEntry],
-    removed: &[AclEntry],
-) -> Result<Vec<Failure>, OpsError> {
-    let acls = |entries: &[AclEntry]| entries.iter().map(Acl::from).collect::<Vec<_>>();
-    let mut results = Vec::new();
-    if !removed.is_empty() {
-        results.extend(client.create_acls(&acls(removed)).await?);
-    }
-    if !added.is_empty() {
-        results.extend(client.delete_acls(&acls(added)).await?);
-    }
-    Ok(failures(results))
 }

@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use kr_client::Client;
-use kr_client::admin::CredentialChange;
 use kr_kafka::scram::ScramMechanism;
 
 use super::value::RestoredValue;
 use crate::error::OpsError;
-use crate::report::{Failure, failures};
+use crate::send::Target;
 
 /// Returns the credentials of all users, each with the number of its mechanism.
 pub async fn existing(client: &Client) -> Result<BTreeSet<(String, i8)>, OpsError> {
@@ -23,18 +22,10 @@ pub async fn existing(client: &Client) -> Result<BTreeSet<(String, i8)>, OpsErro
 pub fn describe(credentials: &[(String, i8)]) -> Vec<RestoredValue> {
     let step = |(user, mechanism): &(String, i8)| RestoredValue {
         target: format!("{} of user \"{user}\"", ScramMechanism::from_wire(*mechanism).name()),
-        owner: Some(user.clone()),
+        object: Target::User(user.clone()),
         now: "exists".to_owned(),
         then: "deleted".to_owned(),
         is_as_left: true,
     };
     credentials.iter().map(step).collect()
-}
-
-/// Deletes the credentials.
-pub async fn apply(client: &Client, credentials: &[(String, i8)]) -> Result<Vec<Failure>, OpsError> {
-    let deletion = |(user, mechanism): &(String, i8)| {
-        (user.clone(), CredentialChange::Delete(ScramMechanism::from_wire(*mechanism)))
-    };
-    Ok(failures(client.alter_users(&credentials.iter().map(deletion).collect::<Vec<_>>()).await?))
 }

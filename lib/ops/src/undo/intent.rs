@@ -1,24 +1,20 @@
 //! Describes an undo as the steps of an [`Intent`], so that it gets the review of all changes.
 
-use std::collections::BTreeMap;
-
 use kr_client::Client;
-use kr_client::admin::{Acl, ConfigTarget};
+use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, Election, GroupType, NewOffset};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
 use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 use kr_text::local_time::show_rfc3339;
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::offsets::topic_partition;
 use super::undo_plan::{UndoPlan, name, new_topic, nodes, offsets_of};
-use crate::change::{
-    Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
-};
+use crate::change::{Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, Source};
 use crate::error::OpsError;
 use crate::observer::Observer;
-use crate::reassign::plan::RequestedReplicas;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::requested::{self, remaining_moves};
 use crate::topic::usage::existing_with_usage;
@@ -27,6 +23,7 @@ fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
     Intent {
         changes,
         source: Source::Computed,
+        undoes: Some(entry.id.clone()),
         action: Some(format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at))),
         targets: Some(entry.begun.targets.clone()),
         ..Intent::default()
@@ -81,7 +78,7 @@ pub async fn of_parts(
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
             UndoData::Assignment { partitions } => {
-                changes.push(moves_back(client, partitions, observer).await?)
+                changes.extend(moves_back(client, entry, partitions, observer).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 changes.push(offsets(entry, undo, plan))
@@ -110,10 +107,25 @@ pub async fn of_parts(
 }
 
 fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
-    let edit = |offset: &OffsetBefore| OffsetEdit::new(topic_partition(offset), offset.after, offset.before);
+    let edit = |offset: &OffsetBefore| {
+        let (leader_epoch, metadata) =
+            (offset.leader_epoch.map(LeaderEpoch), offset.metadata.clone().unwrap_or_default());
+        let now = offset.after.map(|now| CommittedOffset {
+            offset: Offset(now),
+            leader_epoch: None,
+            metadata: String::new(),
+            lag: None,
+        });
+        OffsetEdit::new(
+            topic_partition(offset),
+            now,
+            offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata }),
+        )
+    };
     let group = |(group, offsets): (&str, &[OffsetBefore])| GroupOffsets {
         group: group.to_owned(),
         state: None,
+        group_type: GroupType::Classic,
         offsets: offsets.iter().map(edit).collect(),
     };
     let groups = offsets_of(undo).into_iter().map(group).collect();
@@ -124,21 +136,25 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
     }
 }
 
+/// Returns the moves to the previous replicas. If the change elected leaders, the previous ones are elected too.
 async fn moves_back(
     client: &Client,
+    entry: &JournalEntry,
     partitions: &[ReplicasBefore],
     observer: &mut dyn Observer,
-) -> Result<Change, OpsError> {
-    let previous = |partition: &ReplicasBefore| {
-        (
-            name(partition),
-            RequestedReplicas { replicas: nodes(&partition.before), directories: BTreeMap::new() },
-        )
-    };
+) -> Result<Vec<Change>, OpsError> {
+    let previous = |partition: &ReplicasBefore| (name(partition), nodes(&partition.before).into());
     let wanted = partitions.iter().map(previous).collect_map();
     let plan_cluster = describe_cluster(client, observer).await?;
     requested::check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
-    Ok(Change::MoveReplicas(ReplicaMoves { moves, ..ReplicaMoves::default() }))
+    let has_elected = entry.begun.operations.iter().any(|name| name == Operation::PARTITION_ELECT.name());
+    let can_lead = moves.iter().filter(|one| {
+        one.to.first().is_some_and(|first| plan_cluster.partitions[&one.partition].isr.contains(first))
+    });
+    let election = has_elected.then(|| {
+        Change::ElectLeaders(Election::Preferred, can_lead.map(|one| one.partition.clone()).collect())
+    });
+    Ok([moves.into()].into_iter().chain(election).collect())
 }

@@ -89,10 +89,7 @@ async fn replaced_topics(
 ) -> Result<Vec<Failure>, OpsError> {
     let names: Vec<&str> = deleted.iter().map(|topic| topic.name.as_str()).collect();
     let existing = existing_topics(client, &names).await?;
-    let now = match definitions(client, &Vec::from_iter(existing.values().cloned())).await {
-        Some(UndoData::CreateTopics { topics }) => topics,
-        _ => Vec::new(),
-    };
+    let now = definitions(client, &Vec::from_iter(existing.values().cloned())).await.unwrap_or_default();
     let failure = |then: &TopicBefore| {
         let difference = match now.binary_search_by(|now| now.name.cmp(&then.name)) {
             Ok(index) => difference(then, &now[index])?,

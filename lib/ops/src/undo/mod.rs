@@ -1,7 +1,7 @@
 //! Undo of a change in the journal.
 //!
-//! [`entry`] finds the change, [`parts`] compares the cluster with it and sends the requests, and [`intent`] describes them
-//! for the review. The other files handle one kind of change each.
+//! [`entry`] finds the change, [`parts`] compares the cluster with it, and [`intent`] derives the steps that are
+//! reviewed and sent. The other files handle one kind of change each.
 
 mod acls;
 mod credentials;

@@ -7,15 +7,15 @@ use std::collections::BTreeSet;
 
 use kr_client::Client;
 use kr_client::undo::UndoData;
+use kr_collections::CollectMap as _;
 
-use super::credentials;
-use super::undo_plan::UndoPlan;
+use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
-use crate::change::Change;
-use crate::error::OpsError;
-use crate::observer::Observer;
+use super::{credentials, offsets};
+use crate::error::{Kind, OpsError};
+use crate::group::changeable::find_changeable_groups;
 use crate::report::Report;
-use crate::review::wait::until_ready;
+use crate::send::{Sent, Target};
 use crate::topic::lookup::existing_topics;
 
 /// Returns what is left to undo, in the order of the requests.
@@ -60,46 +60,48 @@ async fn without_restored(client: &Client, mut part: UndoData) -> Result<UndoDat
     Ok(part)
 }
 
-/// Returns the data that reverts the undo of these parts, if all of them can be reverted.
-pub fn reverse(undo: &UndoData, plans: &[(UndoData, UndoPlan)]) -> Option<UndoData> {
-    let UndoData::Parts { .. } = undo else { return UndoPlan::reverse(undo) };
-    let parts = plans.iter().map(|(part, _)| UndoPlan::reverse(part)).collect::<Option<_>>()?;
-    Some(UndoData::Parts { parts })
-}
-
 /// Returns the values that the parts restore.
 pub fn values(parts: &[(UndoData, UndoPlan)]) -> Vec<RestoredValue> {
     parts.iter().flat_map(|(_, undo_plan)| &undo_plan.steps).cloned().collect()
 }
 
-/// Undoes the parts up to the first one with a failure. The report then has the failures and the restored values.
-pub async fn send(
-    client: &Client,
-    parts: &[(UndoData, UndoPlan)],
-    is_dry_run: bool,
-    report: &mut Report<RestoredValue>,
-    observer: &mut dyn Observer,
-) -> Result<(), OpsError> {
-    report.items.clear();
-    for (part, undo_plan) in parts {
-        if !is_dry_run {
-            until_ready(
-                client,
-                &Change::SetConfigs(undo_plan.configs.clone(), ToString::to_string),
-                observer,
-            )
-            .await?;
-        }
-        let failures = UndoPlan::apply(client, part, is_dry_run).await?;
-        let failed: BTreeSet<&String> = failures.iter().map(|failure| &failure.target).collect();
-        let is_restored = |step: &&RestoredValue| {
-            !step.owner.iter().chain([&step.target]).any(|name| failed.contains(name))
-        };
-        report.items.extend(undo_plan.steps.iter().filter(is_restored).cloned());
-        report.failures = failures;
-        if !report.failures.is_empty() {
-            break;
+/// Returns the values that were restored, and names the failures like them.
+pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<RestoredValue> {
+    let groups = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect_map();
+    for (target, failure) in &mut sent.failures {
+        match target {
+            Target::Topic(name) => failure.target = format!("topic \"{name}\""),
+            Target::Offset(group, partition) => failure.target = offsets::name(&groups, group, partition),
+            _ => {}
         }
     }
-    Ok(())
+    let (mut steps, mut values) = (0, Vec::new());
+    for (part, plan) in parts {
+        values.extend(
+            plan.steps.iter().filter(|value| steps < sent.steps && sent.is_made(&value.object)).cloned(),
+        );
+        steps += if matches!(part, UndoData::Acls { .. }) { 2 } else { 1 };
+    }
+    values
+}
+
+/// Moves the offsets of groups with members to the failures of a dry run.
+pub async fn reject_active_groups(client: &Client, undo: &UndoData, report: &mut Report<RestoredValue>) {
+    let committing = offsets_of(undo)
+        .into_iter()
+        .filter(|(_, offsets)| offsets.iter().any(|offset| offset.before.is_some()));
+    let ids: Vec<String> = committing.map(|(id, _)| id.to_owned()).collect();
+    if ids.is_empty() {
+        return;
+    }
+    for failure in find_changeable_groups(client, &ids, "set the offsets of", None).await.1 {
+        report
+            .items
+            .retain(|value| !matches!(&value.object, Target::Offset(group, _) if *group == failure.target));
+        report.failures.push(if failure.kind == Kind::Refused {
+            failure.hint("stop its members first")
+        } else {
+            failure
+        });
+    }
 }

@@ -12,6 +12,7 @@ use kr_schema::Level;
 use super::value::RestoredValue;
 use crate::error::OpsError;
 use crate::report::{Failure, Report};
+use crate::send::Target;
 
 /// Compares the registry with the result of a change.
 async fn compare(registry: &Registry, change: &RegistryChange) -> Result<RestoredValue, OpsError> {
@@ -23,7 +24,7 @@ async fn compare(registry: &Registry, change: &RegistryChange) -> Result<Restore
             let show = |level: Option<&str>| level.unwrap_or("not set").to_owned();
             return Ok(RestoredValue {
                 target: format!("compatibility level of {}", subject.as_deref().unwrap_or("the registry")),
-                owner: None,
+                object: Target::Named(subject.clone().unwrap_or_default()),
                 now: show(now),
                 then: show(before.as_deref()),
                 is_as_left: now == after.as_deref() || now == before.as_deref(),
@@ -41,7 +42,7 @@ async fn compare(registry: &Registry, change: &RegistryChange) -> Result<Restore
     let was_added = matches!(change, RegistryChange::Registered { .. });
     Ok(RestoredValue {
         target,
-        owner: None,
+        object: Target::Named(subject.clone()),
         now: format!(
             "{}{}",
             if is_live { "registered" } else { "soft-deleted" },

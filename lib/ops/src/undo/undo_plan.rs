@@ -1,10 +1,10 @@
-//! Undo of each type of change: current state, state after the undo, and the requests.
+//! Undo of each type of change: the current state, and the state after the undo.
 
 use std::collections::BTreeMap;
 
 use kr_client::Client;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
-use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
@@ -15,10 +15,9 @@ use super::offsets::{self, OffsetsByGroup};
 use super::value::RestoredValue;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
-use crate::denied;
 use crate::error::{Kind, OpsError};
 use crate::manifest::config_value::is_same_value;
-use crate::report::{Failure, failures};
+use crate::send::Target;
 use crate::topic::lookup::{existing_topics, is_unknown};
 use crate::topic::measure;
 
@@ -42,10 +41,6 @@ pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
     }
 }
 
-fn topic_failures<T>(results: Vec<(String, Result<T, kr_client::Error>)>) -> Vec<Failure> {
-    failures(results.into_iter().map(|(name, result)| (format!("topic \"{name}\""), result)))
-}
-
 impl UndoPlan {
     /// Reads the current state for a change without parts, or for one part.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
@@ -66,88 +61,10 @@ impl UndoPlan {
         };
         Ok(Self { steps, configs: changes })
     }
-
-    /// Sends the requests and returns the failures. A dry run changes nothing, and returns the expected failures.
-    pub async fn apply(client: &Client, undo: &UndoData, is_dry_run: bool) -> Result<Vec<Failure>, OpsError> {
-        Ok(match undo {
-            UndoData::Configs { resources } => {
-                let changes: Vec<_> = resources
-                    .iter()
-                    .map(|resource| (target(resource), restoring(&resource.before)))
-                    .collect();
-                failures(client.alter_configs(&changes, is_dry_run).await?)
-            }
-            UndoData::DeleteTopics { topics } => {
-                let names: Vec<&str> = topics.keys().map(String::as_str).collect();
-                topic_failures(match is_dry_run {
-                    true => denied::topic_deletions(client, &names).await,
-                    false => client.delete_topics(&names).await?,
-                })
-            }
-            UndoData::CreateTopics { topics } => {
-                let topics: Vec<NewTopic> = topics.iter().map(new_topic).collect();
-                topic_failures(client.create_topics(&topics, is_dry_run).await?)
-            }
-            UndoData::Assignment { .. } | UndoData::Acls { .. } | UndoData::DeleteCredentials { .. }
-                if is_dry_run =>
-            {
-                Vec::new()
-            }
-            UndoData::Assignment { partitions } => {
-                let wanted =
-                    partitions.iter().map(|partition| (name(partition), Some(nodes(&partition.before))));
-                failures(client.alter_reassignments(&wanted.collect_map()).await?)
-            }
-            UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => match is_dry_run {
-                true => offsets::predict_failures(client, &offsets_of(undo)).await,
-                false => offsets::apply(client, &offsets_of(undo)).await,
-            },
-            UndoData::Acls { added, removed } => super::acls::apply(client, added, removed).await?,
-            UndoData::Quotas { quotas } => super::quotas::apply(client, quotas, is_dry_run).await?,
-            UndoData::DeleteCredentials { credentials } => {
-                super::credentials::apply(client, credentials).await?
-            }
-            UndoData::Irreversible { .. } => Vec::new(),
-            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
-        })
-    }
-
-    /// Returns the data to revert the undo, if possible.
-    pub fn reverse(undo: &UndoData) -> Option<UndoData> {
-        let mut undo = undo.clone();
-        match &mut undo {
-            UndoData::Configs { resources } => {
-                resources.iter_mut().for_each(|r| std::mem::swap(&mut r.before, &mut r.after));
-            }
-            UndoData::Assignment { partitions } => {
-                partitions.iter_mut().for_each(|p| std::mem::swap(&mut p.before, &mut p.after));
-            }
-            UndoData::GroupOffsets { offsets, .. } => offsets.iter_mut().for_each(swap_offsets),
-            UndoData::OffsetsOfGroups { groups } => groups.values_mut().flatten().for_each(swap_offsets),
-            UndoData::Acls { added, removed } => std::mem::swap(added, removed),
-            UndoData::Quotas { quotas } => {
-                quotas.iter_mut().for_each(|q| std::mem::swap(&mut q.before, &mut q.after));
-            }
-            UndoData::DeleteTopics { .. }
-            | UndoData::CreateTopics { .. }
-            | UndoData::DeleteCredentials { .. }
-            | UndoData::Irreversible { .. }
-            | UndoData::Registry { .. }
-            | UndoData::Parts { .. } => return None,
-        }
-        Some(undo)
-    }
 }
 
 fn nested_parts() -> OpsError {
     OpsError::failed("the journal is damaged: a part of the change has parts itself")
-}
-
-/// Swaps the previous and the new offset.
-fn swap_offsets(offset: &mut OffsetBefore) {
-    std::mem::swap(&mut offset.before, &mut offset.after);
-    // Epoch and metadata belong to the previous offset.
-    (offset.leader_epoch, offset.metadata) = (None, None);
 }
 
 /// Returns the restored configs, and adds their changes to the list.
@@ -171,7 +88,7 @@ async fn configs(
                 change.own_before.as_ref().zip(left).is_some_and(|(now, left)| is_same_value(now, left));
             steps.push(RestoredValue {
                 target: name,
-                owner: Some(target.to_string()),
+                object: Target::Configs(target.clone()),
                 now: show(&change.own_before),
                 then: show(&change.own_after),
                 is_as_left: change.own_before.as_ref() == left || is_same || is_reset_logger,
@@ -216,7 +133,7 @@ async fn created(
         };
         steps.push(RestoredValue {
             target: format!("topic \"{name}\""),
-            owner: None,
+            object: Target::Topic(name.clone()),
             now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
             then: "deleted with all its records".to_owned(),
             is_as_left: is_same && written == Some(0),
@@ -233,7 +150,7 @@ async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<Restored
         let partitions = counted(topic.replicas.len(), "partition");
         RestoredValue {
             target: format!("topic \"{}\"", topic.name),
-            owner: None,
+            object: Target::Topic(topic.name.clone()),
             now: if exists { "exists" } else { "deleted" }.to_owned(),
             then: format!("created with {partitions}, without its records"),
             is_as_left: !exists,
@@ -282,7 +199,7 @@ async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<
             now: comma_separated(&replicas),
             then: comma_separated(&partition.before),
             target: name.to_string(),
-            owner: None,
+            object: Target::Partition(name),
         });
     }
     Ok(steps)

@@ -1,12 +1,14 @@
 //! Value that an undo restores, with its current state.
 
+use crate::send::Target;
+
 /// Restored value.
 #[derive(Clone, Debug)]
 pub struct RestoredValue {
     /// Object to restore.
     pub target: String,
-    /// Resource, group or quota entity that the value belongs to. If its request fails, so does the value.
-    pub owner: Option<String>,
+    /// Object of the request that restores it.
+    pub object: Target,
     /// Current value.
     pub now: String,
     /// Value after the undo.

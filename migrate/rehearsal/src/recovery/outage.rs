@@ -68,7 +68,7 @@ impl Probe {
             connect_timeout: Duration::from_secs(1),
             retry_backoff: Duration::from_millis(5),
             retry_backoff_max: Duration::from_millis(50),
-            ..Options::default()
+            ..Options::unguarded()
         };
         options
             .set_bootstrap(&[bootstrap])

@@ -168,7 +168,7 @@ impl Store {
 
     /// Opens the store and returns its certificates in DER; `None` if that is not possible on this machine.
     fn read(&self, nodes: &[Node]) -> Option<Vec<Vec<u8>>> {
-        let mut options = Options::default();
+        let mut options = Options::unguarded();
         for name in [self.keys.location, self.keys.password, KEY_PASSWORD].iter().chain(self.keys.inline) {
             match self.get(nodes, name) {
                 Some(value) if has_placeholder(value) => return None,

@@ -2,7 +2,7 @@
 
 use kr_ops::change::GroupOffsets;
 use kr_ops::group::reset::changes::GroupChange;
-use kr_ops::group::reset::commit::{self, predict_denials};
+use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
 
 use crate::commands::prelude::*;
@@ -28,19 +28,9 @@ pub async fn run<R: Item + From<OffsetChange>>(
         return context.show(&report);
     }
     let reviewed = change::review(context, commit::intent(words.action, words.step, &changes)).await?;
-    let client = context.client().await?;
-    let is_made = change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
-        let sent = commit::send(&client, &changes, context).await;
-        report.items.extend(sent.items.into_iter().map(R::from));
-        report.failures.extend(sent.failures);
-        Ok(None)
+    change::send(context, &reviewed, change, &mut report, |report, sent| {
+        report.items = commit::rows(&changes, sent).into_iter().map(R::from).collect()
     })
     .await?;
-    if !is_made {
-        let mut planned = Report::of(changes.into_iter().flat_map(|change| change.rows).collect());
-        predict_denials(&client, &mut planned).await;
-        report.items = planned.items.into_iter().map(R::from).collect();
-        report.failures.extend(planned.failures);
-    }
     context.show(&report)
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
-use kr_client::undo::UndoData;
 use kr_collections::CollectMap as _;
+use kr_ops::send::Target;
 use kr_ops::topic_creation::{self, require_numbers};
 
 use crate::commands::prelude::*;
@@ -102,28 +102,25 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         ));
     }
     require_numbers(&context.client().await?, &topics).await?;
-    let client = context.client().await?;
     let reviewed = change::review(context, Change::CreateTopics(topics.clone()).into()).await?;
-    let report = Report::default();
-    change::make_or_validate(context, &reviewed, &args.change, report, async |report, validate_only| {
-        for (name, result) in client.create_topics(&topics, validate_only).await? {
-            match result {
-                Ok(created) => report.items.push(TopicCreateRow::of(name, &created, validate_only)),
-                Err(error) if args.if_not_exists && error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS) => {
-                    let nothing = CreatedTopic::default();
-                    report.items.push(TopicCreateRow {
-                        existed: true,
-                        ..TopicCreateRow::of(name, &nothing, validate_only)
-                    });
-                }
-                Err(error) => report.failures.push(Failure::of(name, &error)),
-            }
+    let mut report = Report::default();
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        let existing = if args.if_not_exists {
+            sent.accept(ErrorCode::TOPIC_ALREADY_EXISTS)
+        } else {
+            Default::default()
+        };
+        for NewTopic { name, .. } in &topics {
+            let existed = existing.contains(&Target::Topic(name.clone()));
+            let created = sent.topics.remove(name).or(existed.then(CreatedTopic::default));
+            report.items.extend(created.map(|new| TopicCreateRow {
+                existed,
+                ..TopicCreateRow::of(name.clone(), &new, args.change.dry_run)
+            }));
         }
-        let created = report.items.iter().filter(|row| !row.existed);
-        let topics = created.map(|row| (row.name.clone(), row.id.clone())).collect_map();
-        Ok(Some(UndoData::DeleteTopics { topics }))
     })
-    .await
+    .await?;
+    context.show(&report)
 }
 
 /// Returns the topics described by the options, another topic or a file.

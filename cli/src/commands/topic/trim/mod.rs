@@ -8,16 +8,14 @@ mod target;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use kr_client::admin::{AclOperation, ConfigTarget, OffsetSpec, TopicPartition, list_items};
+use kr_client::admin::{ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
 use kr_collections::CollectMap as _;
 use kr_health::collect::config_values;
 use kr_ops::change::Trim;
-use kr_ops::denied;
 use kr_ops::topic::measure::{self, Ends};
 use kr_ops::topic::partition_set::PartitionSet;
-use kr_wire::ids::Offset;
 
 use crate::commands::prelude::*;
 use crate::input::read_text;
@@ -102,22 +100,6 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     report.items = preview(&client, &targets, &mut report.failures).await;
     refuse_compacted(&client, &mut report).await;
-    if args.change.dry_run {
-        let denied = denied::topics(
-            &client,
-            &changed_topics(&report.items),
-            AclOperation::Delete,
-            "delete records of",
-        )
-        .await;
-        report.record(denied, |row| row.topic.clone());
-    }
-    let pending: BTreeMap<TopicPartition, Option<Offset>> = report
-        .items
-        .iter()
-        .filter(|row| !row.is_idle())
-        .map(|row| (row.topic_partition(), Some(Offset(row.start_after))))
-        .collect_map();
     let trim = |row: &TrimRow| Trim {
         partition: row.topic_partition(),
         start: row.start_before,
@@ -126,28 +108,21 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     let trims = report.items.iter().filter(|row| !row.is_idle()).map(trim).collect();
     let reviewed = change::review(context, Change::TrimPartitions(trims).into()).await?;
-    change::make(context, &reviewed, &args.change, report, async |_, report| {
-        let mut results: BTreeMap<_, _> = client.delete_records(&pending).await.into_iter().collect_map();
-        report.items.retain_mut(|row| {
-            let partition = row.topic_partition();
-            let Some(result) = results.remove(&partition) else { return true };
-            match result {
-                Ok(start) if start.0 < row.start_after => {
-                    let message = format!("{partition} still starts at {}", start.0);
-                    report.failures.push(Failure::new("NOT_DELETED", partition.to_string(), message));
-                    row.start_after = start.0;
-                }
-                Ok(start) => row.start_after = start.0,
-                Err(error) => {
-                    report.failures.push(Failure::of(partition.to_string(), &error));
-                    return false;
-                }
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        report.items.retain(|row| sent.is_made(&kr_ops::send::Target::Partition(row.topic_partition())));
+        for row in &mut report.items {
+            let Some(start) = sent.starts.get(&row.topic_partition()) else { continue };
+            if start.0 < std::mem::replace(&mut row.start_after, start.0) {
+                report.failures.push(Failure::new(
+                    "NOT_DELETED",
+                    row.name(),
+                    format!("{} still starts at {start}", row.name()),
+                ));
             }
-            true
-        });
-        Ok(None)
+        }
     })
-    .await
+    .await?;
+    context.show(&report)
 }
 
 /// Returns the partitions and positions in the options or the file.

@@ -24,7 +24,7 @@ fn options_for(server: &str, properties: &[(&str, &str)]) -> Options {
         timeout: std::time::Duration::from_secs(60),
         request_timeout: std::time::Duration::from_secs(60),
         connect_timeout: std::time::Duration::from_secs(60),
-        ..Options::default()
+        ..Options::unguarded()
     };
     options.set_bootstrap(&[server]).unwrap();
     for (key, value) in properties {

@@ -21,7 +21,7 @@ pub fn drain(
 ) -> Result<Vec<Move>, PlanError> {
     plan_cluster.check(from)?;
     plan_cluster.check(to)?;
-    let mut among = plan_cluster.usable();
+    let mut among = plan_cluster.receivers();
     among.retain(|node| !from.contains(node) && (to.is_empty() || to.contains(node)));
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
@@ -58,7 +58,13 @@ pub fn add(
 ) -> Result<Vec<Move>, PlanError> {
     plan_cluster.check(to)?;
     let others: BTreeSet<NodeId> = plan_cluster.usable().difference(to).copied().collect();
-    Ok(even_out(plan_cluster, &others, to, only, weigh))
+    Ok(even_out(
+        plan_cluster,
+        &others,
+        &to.iter().copied().filter(|id| !plan_cluster.brokers[id].is_cordoned).collect(),
+        only,
+        weigh,
+    ))
 }
 
 /// Plans to move replicas from brokers with more than the average load to those with less.
@@ -67,8 +73,7 @@ pub fn rebalance(
     only: Option<&BTreeSet<String>>,
     weigh: BalanceMeasure,
 ) -> Vec<Move> {
-    let all = plan_cluster.usable();
-    even_out(plan_cluster, &all, &all, only, weigh)
+    even_out(plan_cluster, &plan_cluster.usable(), &plan_cluster.receivers(), only, weigh)
 }
 
 /// Moves replicas from the fullest of the brokers `givers` to the emptiest of `takers` as long as this reduces the

@@ -12,6 +12,9 @@ use kr_text::whole::Whole;
 use kr_wire::ids::{NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 
+use super::Move;
+use crate::reassign::ids;
+
 /// Reason why a plan file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
@@ -33,9 +36,6 @@ pub enum FileError {
     /// The number of directories differs from the number of replicas.
     #[error("{0} has {1} replicas and {2} log_dirs")]
     Directories(TopicPartition, usize, usize),
-    /// The file contains no partitions.
-    #[error("the list of partitions is empty")]
-    Nothing,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -51,15 +51,26 @@ struct PartitionInFile {
     replicas: Vec<Whole<i32>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     log_dirs: Vec<String>,
+    /// Replicas when the plan was written. Kafka's tool ignores this field.
+    #[serde(default)]
+    planned_from: Option<Vec<i32>>,
 }
 
 /// Requested replicas of a partition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RequestedReplicas {
     /// Brokers of the replicas. The first one is the preferred leader.
     pub replicas: Vec<NodeId>,
     /// Log directories of the replicas that must be in a certain directory, by broker.
     pub directories: BTreeMap<NodeId, String>,
+    /// Replicas when the plan was written, if it tells.
+    pub planned_from: Option<Vec<NodeId>>,
+}
+
+impl From<Vec<NodeId>> for RequestedReplicas {
+    fn from(replicas: Vec<NodeId>) -> Self {
+        Self { replicas, ..Self::default() }
+    }
 }
 
 /// Line that `kafka-reassign-partitions --generate` prints between the current and the proposed assignment.
@@ -92,21 +103,23 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplica
             .zip(row.log_dirs)
             .filter(|(_, directory)| directory != "any")
             .collect_map();
-        if wanted.insert(name.clone(), RequestedReplicas { replicas, directories }).is_some() {
+        let planned_from = row.planned_from.map(|ids| ids.into_iter().map(NodeId).collect());
+        if wanted.insert(name.clone(), RequestedReplicas { replicas, directories, planned_from }).is_some() {
             return Err(FileError::Twice(name));
         }
     }
-    if wanted.is_empty() { Err(FileError::Nothing) } else { Ok(wanted) }
+    Ok(wanted)
 }
 
 /// Returns the content of a file that Apache Kafka's tool accepts.
-pub fn write_file<'a>(partitions: impl IntoIterator<Item = (&'a TopicPartition, &'a [NodeId])>) -> String {
-    let row = |(name, replicas): (&TopicPartition, &[NodeId])| PartitionInFile {
+pub fn write_file(moves: &[Move]) -> String {
+    let row = |Move { partition: name, from, to: replicas, .. }: &Move| PartitionInFile {
         topic: name.topic.to_string(),
         partition: Whole(name.partition.0),
         replicas: replicas.iter().map(|node| Whole(node.0)).collect(),
         log_dirs: vec!["any".to_owned(); replicas.len()],
+        planned_from: Some(ids(from)),
     };
-    let document = Document { version: Whole(1), partitions: partitions.into_iter().map(row).collect() };
+    let document = Document { version: Whole(1), partitions: moves.iter().map(row).collect() };
     serde_json::to_string(&document).unwrap_or_default()
 }

@@ -49,6 +49,8 @@ pub struct PlanBroker {
     pub rack: Option<String>,
     /// True if the broker may receive replicas: it is alive and will not be removed.
     pub is_usable: bool,
+    /// True if none of its log directories takes new replicas (KIP-1066).
+    pub is_cordoned: bool,
 }
 
 /// Properties of a partition that matter for plans.
@@ -151,6 +153,11 @@ impl PlanCluster {
     /// Returns the brokers that may receive replicas.
     fn usable(&self) -> BTreeSet<NodeId> {
         self.brokers.iter().filter(|(_, broker)| broker.is_usable).map(|(id, _)| *id).collect()
+    }
+
+    /// Returns the brokers that take new replicas.
+    fn receivers(&self) -> BTreeSet<NodeId> {
+        self.usable().into_iter().filter(|id| !self.brokers[id].is_cordoned).collect()
     }
 
     fn rack(&self, node: NodeId) -> Option<&str> {

@@ -14,7 +14,7 @@ pub fn racks(
     only: Option<&BTreeSet<String>>,
     weigh: BalanceMeasure,
 ) -> Vec<Move> {
-    let usable = plan_cluster.usable();
+    let usable = plan_cluster.receivers();
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
     for (name, partition) in &plan_cluster.partitions {

@@ -18,7 +18,7 @@ pub fn replication(
     factor: usize,
     weigh: BalanceMeasure,
 ) -> Result<Vec<Move>, PlanError> {
-    let usable = plan_cluster.usable();
+    let usable = plan_cluster.receivers();
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
     for (name, partition) in &plan_cluster.partitions {

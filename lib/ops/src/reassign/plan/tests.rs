@@ -25,7 +25,7 @@ fn topics(names: &[&str]) -> BTreeSet<String> {
 fn plan_cluster(brokers: &[(i32, &str)], partitions: &[&[i32]]) -> PlanCluster {
     let broker = |(id, rack): &(i32, &str)| {
         let rack = (*rack != "-").then(|| (*rack).to_owned());
-        (NodeId(*id), PlanBroker { rack, is_usable: true })
+        (NodeId(*id), PlanBroker { rack, is_usable: true, is_cordoned: false })
     };
     let partition = |(index, replicas): (usize, &&[i32])| {
         let index = i32::try_from(index).unwrap();
@@ -170,12 +170,17 @@ fn cost_counts_the_data_of_new_replicas() {
 fn written_plan_file_can_be_read_and_invalid_files_are_rejected() {
     let name = TopicPartition::new("orders", PartitionId(0));
     let replicas = nodes(&[1, 2]);
-    let text = write_file([(&name, replicas.as_slice())]);
+    let text = write_file(&[Move {
+        partition: name.clone(),
+        from: vec![NodeId(7)],
+        to: replicas.clone(),
+        bytes: None,
+    }]);
     assert_eq!(
         text,
-        r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","any"]}]}"#
+        r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","any"],"planned_from":[7]}]}"#
     );
-    let wanted = RequestedReplicas { replicas, directories: BTreeMap::new() };
+    let wanted = RequestedReplicas { planned_from: Some(vec![NodeId(7)]), ..replicas.into() };
     let wanted = BTreeMap::from([(name, wanted)]);
     assert_eq!(read_file(&text).unwrap(), wanted);
     let printed = format!(
@@ -189,10 +194,10 @@ fn written_plan_file_can_be_read_and_invalid_files_are_rejected() {
         (row(r#""replicas":[1,1]"#), "t-0 has broker 1 twice"),
         (row(r#""replicas":[1,2],"log_dirs":["any"]"#), "t-0 has 2 replicas and 1 log_dirs"),
         (r#"{"version":2,"partitions":[]}"#.to_owned(), "unsupported version 2; only 1 is supported"),
-        (r#"{"version":1,"partitions":[]}"#.to_owned(), "the list of partitions is empty"),
     ] {
         assert_eq!(read_file(&text).unwrap_err().to_string(), why);
     }
+    assert!(read_file(&write_file(&[])).unwrap().is_empty());
     assert!(matches!(read_file("[]"), Err(FileError::Json(_))));
 }
 

@@ -1,74 +1,20 @@
 //! Tests of the review on states that are written by hand.
 
+mod partitions;
+
 use std::collections::BTreeSet;
 
-use kr_client::admin::{
-    Acl, AclOperation, ConfigEdit, ConfigEntry, ConfigSource, ConfigTarget, Reassignment, ResourceType,
-    TopicPartition, UpgradeType,
-};
+use kr_client::admin::{Acl, AclOperation, ResourceType, UpgradeType};
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
 use kr_kafka::scram::ScramMechanism;
-use kr_wire::ids::{NodeId, PartitionId};
 
-use super::state::{AccessState, Caller, MIN_ISR, Moving, PartitionState, ScramLogin, State, TopicState};
+use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{Review, Risk, review};
 use crate::acl::right::Right;
-use crate::change::{Change, FeatureLevel, Intent, NewCredential, Password, ReplicaMoves, Source};
-use crate::config::key_change::KeyChange;
+use crate::change::{Change, FeatureLevel, Intent, NewCredential, Password, Source};
 use crate::manifest::{Source as FileSource, read};
-use crate::reassign::plan::Move;
 use crate::topic::usage::TopicUsage;
-
-fn nodes(ids: &[i32]) -> Vec<NodeId> {
-    ids.iter().copied().map(NodeId).collect()
-}
-
-fn partition() -> TopicPartition {
-    TopicPartition::new("t", PartitionId(0))
-}
-
-/// Returns a cluster with three brokers, and the topic "t" with one partition.
-fn cluster(replicas: &[i32], isr: &[i32], min_isr: i32) -> State {
-    let partition = PartitionState { replicas: nodes(replicas), isr: nodes(isr), moving: None };
-    let topic = TopicState {
-        partitions: [(PartitionId(0), partition)].into(),
-        min_isr: Some(min_isr),
-        ..TopicState::default()
-    };
-    State {
-        topics: [("t".to_owned(), topic)].into(),
-        live_brokers: nodes(&[1, 2, 3]).into_iter().collect(),
-        caps_min_isr: true,
-        ..State::default()
-    }
-}
-
-fn set(target: ConfigTarget, key: &str, before: &str, after: &str) -> Change {
-    let entry = ConfigEntry {
-        name: key.to_owned(),
-        value: Some(before.to_owned()),
-        source: ConfigSource::Default,
-        is_sensitive: false,
-        is_read_only: false,
-        synonyms: Vec::new(),
-        value_type: None,
-        documentation: None,
-    };
-    Change::SetConfigs(
-        vec![KeyChange::of(&target, &ConfigEdit::set(key, after), &[entry])],
-        ConfigTarget::to_string,
-    )
-}
-
-fn config(key: &str, before: &str, after: &str) -> Change {
-    set(ConfigTarget::Topic("t".to_owned()), key, before, after)
-}
-
-fn moved(from: &[i32], to: &[i32], bytes: u64) -> Change {
-    let moves = vec![Move { partition: partition(), from: nodes(from), to: nodes(to), bytes: Some(bytes) }];
-    Change::MoveReplicas(ReplicaMoves { moves, ..ReplicaMoves::default() })
-}
 
 fn of(state: &State, changes: impl Into<Vec<Change>>) -> Review {
     review(state, &Intent { changes: changes.into(), ..Intent::default() })
@@ -80,123 +26,6 @@ fn warnings(review: &Review) -> Vec<&str> {
 
 fn refusal(review: &Review) -> Option<&str> {
     review.refusals.first().map(|refusal| refusal.reason.as_str())
-}
-
-const LARGE: u64 = 5 << 20;
-
-#[test]
-fn order_of_steps_decides_whether_writes_stop() {
-    let state = cluster(&[1], &[1], 1);
-    let (more, raise) = (moved(&[1], &[1, 2, 3], LARGE), config(MIN_ISR, "1", "2"));
-    let safe = of(&state, [more.clone(), raise.clone()]);
-    assert_eq!((safe.risk, warnings(&safe)), (Risk::Careful, vec![]));
-    assert!(
-        safe.effects.iter().any(|effect| effect.starts_with("waits until the new replicas of 1 partition"))
-    );
-    let harmful = of(&state, [raise, more]);
-    assert_eq!(harmful.risk, Risk::Lossy);
-    assert_eq!(
-        warnings(&harmful)[0],
-        "t-0 keeps 1 replica in sync and needs 2: writes with acks=all will be rejected until its new replicas are copied"
-    );
-}
-
-#[test]
-fn brief_copy_that_stops_writes_needs_no_confirmation() {
-    let brief = of(&cluster(&[1], &[1], 2), [moved(&[1], &[1, 2], 100)]);
-    assert_eq!(brief.risk, Risk::Careful);
-    assert!(warnings(&brief)[0].contains("will be rejected until"));
-}
-
-#[test]
-fn higher_minimum_waits_only_for_a_reassignment_that_can_satisfy_it() {
-    let mut state = cluster(&[1, 2], &[1], 1);
-    let moving = Moving { origin: nodes(&[1]), target: nodes(&[1, 2]), is_own: false, is_brief: false };
-    state.partition_mut(&partition()).unwrap().moving = Some(moving);
-    let waiting = of(&state, [config(MIN_ISR, "1", "2")]);
-    assert_eq!(waiting.risk, Risk::Careful);
-    assert_eq!(
-        warnings(&waiting),
-        ["waits until the new replicas of 1 partition are in sync; see `kr reassign status`"]
-    );
-    state.live_brokers.remove(&NodeId(2));
-    let stuck = of(&state, [config(MIN_ISR, "1", "2")]);
-    assert_eq!(stuck.risk, Risk::Lossy);
-    assert_eq!(
-        warnings(&stuck),
-        ["t-0 keeps 1 replica in sync and needs 2: writes with acks=all will be rejected"]
-    );
-}
-
-#[test]
-fn writes_stop_by_a_cancellation_a_default_or_a_removed_broker() {
-    let mut growing = cluster(&[1, 2, 3], &[1, 3], 2);
-    let moving = Moving { origin: nodes(&[1, 2]), target: nodes(&[1, 2, 3]), is_own: false, is_brief: false };
-    growing.partition_mut(&partition()).unwrap().moving = Some(moving);
-    let reassignment =
-        Reassignment { replicas: nodes(&[1, 2, 3]), adding: nodes(&[3]), removing: Vec::new() };
-    for (state, change) in [
-        (growing, Change::CancelMoves([(partition(), reassignment)].into())),
-        (cluster(&[1, 2], &[1], 1), set(ConfigTarget::BrokerDefault, MIN_ISR, "1", "2")),
-        (cluster(&[1, 2], &[1, 2], 2), Change::UnregisterBroker(NodeId(2))),
-        (cluster(&[1, 2, 3], &[1, 3], 2), moved(&[1, 2, 3], &[1, 2], LARGE)),
-    ] {
-        let review = of(&state, [change]);
-        assert_eq!(review.risk, Risk::Lossy);
-        assert!(
-            warnings(&review).iter().any(|text| text.starts_with("t-0 keeps 1 replica in sync and needs 2")),
-            "{review:?}"
-        );
-    }
-}
-
-#[test]
-fn partition_that_rejected_writes_before_is_not_reported() {
-    assert_eq!(warnings(&of(&cluster(&[1, 2, 3], &[1], 2), [config(MIN_ISR, "2", "3")])), [""; 0]);
-}
-
-#[test]
-fn old_brokers_reject_writes_with_fewer_replicas_than_the_minimum() {
-    let state = State { caps_min_isr: false, ..cluster(&[1], &[1], 1) };
-    let review = of(&state, [config(MIN_ISR, "1", "2")]);
-    assert_eq!(review.risk, Risk::Lossy);
-    assert!(
-        warnings(&review)[1]
-            .ends_with("fewer than min.insync.replicas=2: brokers reject writes with acks=all")
-    );
-}
-
-#[test]
-fn unknown_minimum_is_not_taken_for_harmless() {
-    let mut state = cluster(&[1], &[1], 1);
-    state.topics.get_mut("t").unwrap().min_isr = None;
-    assert!(
-        warnings(&of(&state, [moved(&[1], &[1, 2], 0)]))[0].starts_with("topic \"t\" may stop taking writes")
-    );
-}
-
-#[test]
-fn configs_that_delete_or_reject_records_are_named() {
-    let state = State { expiring_records: [("t".to_owned(), 7)].into(), ..State::default() };
-    for (key, before, after, risk, text) in [
-        ("retention.ms", "9", "5", Risk::Lossy, "older records will be deleted (7 at present)"),
-        ("cleanup.policy", "compact", "compact,delete", Risk::Lossy, "older records will be deleted"),
-        ("max.message.bytes", "900", "50", Risk::Careful, "larger record batches will be rejected"),
-        (
-            "min.compaction.lag.ms",
-            "9",
-            "0",
-            Risk::Careful,
-            "compacted topics will lose the old values of their keys sooner",
-        ),
-    ] {
-        let review = of(&state, [config(key, before, after)]);
-        assert_eq!(
-            (review.risk, warnings(&review)),
-            (risk, vec![format!("{key} of topic \"t\": {text}").as_str()])
-        );
-        assert_eq!(warnings(&of(&state, [config(key, after, before)])), [""; 0], "{key}");
-    }
 }
 
 fn deletion(name: &str, records: i64, written: i64) -> Change {
@@ -414,6 +243,7 @@ fn own_password_may_be_replaced_only_by_name() {
             user: "ops".to_owned(),
             mechanism,
             replaces: true,
+            iterations: 4096,
             password,
         }]);
         refusal(&review(&state, &Intent { source, ..change.into() })).is_some()

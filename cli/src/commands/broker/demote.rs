@@ -1,0 +1,95 @@
+//! `kr broker demote`: moves the leadership of all partitions off brokers, without copying data.
+
+use kr_client::ErrorCode;
+use kr_client::admin::{Election, Listing};
+use kr_ops::reassign::ids;
+use kr_ops::reassign::order::demote;
+use kr_ops::report::hidden_failure;
+use kr_ops::send::Target;
+use kr_text::list::comma_separated;
+
+use crate::commands::prelude::*;
+use crate::selection::brokers::BrokerSet;
+
+/// Arguments of `kr broker demote`.
+#[derive(Debug, Args)]
+pub struct DemoteArgs {
+    /// Brokers that should lead nothing: 3, 1-3 or 0,2-4
+    #[arg(value_name = "BROKER", required = true)]
+    brokers: Vec<BrokerSet>,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct DemotionRow {
+    topic: String,
+    partition: i32,
+    /// Previous leader.
+    leader_before: Option<i32>,
+    /// New leader.
+    leader: i32,
+    /// Replicas in their new order.
+    replicas: Vec<i32>,
+}
+
+impl Item for DemotionRow {
+    const KIND: &'static str = "kr.broker.demote/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("TOPIC", |row| Cell::text(&row.topic)),
+        ("PARTITION", |row| Cell::number(row.partition)),
+        ("LEADER BEFORE", |row| Cell::maybe(row.leader_before)),
+        ("LEADER", |row| Cell::number(row.leader)),
+        ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
+        ("OUTCOME", |_| Cell::done("elected")),
+    ];
+    const IF_EMPTY: &str = "these brokers lead no partitions";
+}
+
+published!(DemotionRow, "broker demote");
+
+/// Runs `kr broker demote`.
+pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let (client, brokers) = (context.client_to_change().await?, BrokerSet::ids(&args.brokers));
+    let topics = client.list_topics().await?;
+    let has_replicas =
+        |id| topics.iter().flat_map(|topic| &topic.partitions).any(|at| at.replicas.contains(id));
+    if let Some(id) =
+        brokers.iter().find(|id| client.view().brokers().all(|it| it.id != **id) && !has_replicas(id))
+    {
+        return Err(CliError::failed(format!("there is no broker {id}"))
+            .hint("list the brokers with `kr broker list`"));
+    }
+    let Report { items: planned, mut failures, .. } =
+        demote(&topics, &client.reassignments_of(&topics).await, &brokers);
+    failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
+    let moves: Vec<_> = planned.iter().map(|(one, _)| one.clone()).filter(|one| one.from != one.to).collect();
+    let elected = planned
+        .iter()
+        .filter(|(one, leader)| one.to.first() != leader.as_ref())
+        .map(|(one, _)| one.partition.clone());
+    let intent = Intent {
+        changes: vec![moves.into(), Change::ElectLeaders(Election::Preferred, elected.collect())],
+        action: Some(format!("move the leadership off broker {}", comma_separated(&brokers))),
+        targets: Some(planned.iter().map(|(one, _)| one.partition.to_string()).collect()),
+        ..Intent::default()
+    };
+    let (reviewed, mut report) =
+        (change::review(context, intent).await?, Report { failures, ..Report::default() });
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+        let is_made = |target| sent.is_made(&target) || needless.contains(&target);
+        let is_elected = sent.steps == reviewed.intent().changes.len();
+        let made =
+            planned.iter().filter(|(one, _)| is_elected && is_made(Target::Partition(one.partition.clone())));
+        report.items.extend(made.map(|(one, leader)| DemotionRow {
+            topic: one.partition.topic.to_string(),
+            partition: one.partition.partition.0,
+            leader_before: leader.map(|id| id.0),
+            leader: one.to[0].0,
+            replicas: ids(&one.to),
+        }));
+    })
+    .await?;
+    context.show(&report)
+}

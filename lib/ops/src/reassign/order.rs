@@ -1,0 +1,82 @@
+//! Changes the order of replicas, so that an election picks another one. No data is copied.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::Client;
+use kr_client::admin::{Election, Reassignments, TopicPartition};
+use kr_client::cluster_view::Topic;
+use kr_collections::OrderBy as _;
+use kr_health::partition::most_complete;
+use kr_wire::ids::NodeId;
+
+use crate::partition::election::{ExpectedResult, predict_result};
+use crate::partition::observe;
+use crate::reassign::plan::Move;
+use crate::report::{Failure, Report};
+
+/// Returns the moves that put the most complete replica of offline partitions first. An unclean election picks the first
+/// one that runs, even if it is empty.
+pub async fn most_complete_first(client: &Client, topics: &[Topic], offline: &[TopicPartition]) -> Vec<Move> {
+    let silent = BTreeSet::new();
+    let (logs, reassignments) =
+        tokio::join!(observe::replicas(client, topics, offline, &silent), client.reassignments_of(topics));
+    let all =
+        topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
+    let moves = all.filter_map(|(topic, partition)| {
+        let name = TopicPartition::new(topic.name.as_str(), partition.id);
+        let (logs, from) = (logs.get(&name)?, reassignments.target(&topic.name, partition));
+        let best = most_complete(logs)?;
+        // The controller rejects a list with a broker that is no longer registered.
+        let is_gone = |id: i32| {
+            best.fenced.is_some() && logs.iter().any(|log| log.broker == id && log.fenced.is_none())
+        };
+        let others = from.iter().copied().filter(|id| id.0 != best.broker && !is_gone(id.0));
+        let to = [NodeId(best.broker)].into_iter().chain(others).collect();
+        let is_picked =
+            predict_result(Election::Unclean, partition) == ExpectedResult::Elects(Some(best.broker));
+        (!is_picked).then_some(Move { partition: name, from, to, bytes: Some(0) })
+    });
+    moves.collect()
+}
+
+/// Returns the new order of the partitions that these brokers lead or are preferred for, each with its present leader.
+/// The in-sync replica with the fewest leaderships comes first, and these brokers last.
+pub fn demote(
+    topics: &[Topic],
+    reassignments: &Reassignments,
+    brokers: &[NodeId],
+) -> Report<(Move, Option<NodeId>)> {
+    let all =
+        || topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
+    let (mut led, mut report) = (BTreeMap::<NodeId, usize>::new(), Report::default());
+    all()
+        .filter_map(|(_, partition)| partition.leader)
+        .for_each(|leader| *led.entry(leader).or_default() += 1);
+    for (topic, at) in
+        all().filter(|(_, at)| at.leader.iter().chain(at.replicas.first()).any(|id| brokers.contains(id)))
+    {
+        let name = TopicPartition::new(topic.name.as_str(), at.id);
+        let candidates =
+            at.isr.iter().copied().filter(|id| !brokers.contains(id) && !at.offline.contains(id));
+        let next = candidates.min_by_key(|id| {
+            (at.leader != Some(*id), at.replicas.first() != Some(id), led.get(id).copied(), *id)
+        });
+        let is_moving = reassignments.of(&topic.name, at.id).is_some();
+        let Some(next) = next.filter(|_| !is_moving) else {
+            let reason = if is_moving { "it is being reassigned" } else { "no other replica is in sync" };
+            report.failures.push(Failure::new(
+                "NOT_DEMOTED",
+                name.to_string(),
+                format!("{name} keeps its leader: {reason}"),
+            ));
+            continue;
+        };
+        *led.entry(next).or_default() += usize::from(at.leader != Some(next));
+        let mut to = at.replicas.clone();
+        to.order_by_key(|id| (*id != next, brokers.contains(id)));
+        report
+            .items
+            .push((Move { partition: name, from: at.replicas.clone(), to, bytes: Some(0) }, at.leader));
+    }
+    report
+}

@@ -1,0 +1,94 @@
+//! Elections, and the other steps that decide which replica an offline partition continues with.
+
+use kr_client::admin::{Election, TopicPartition};
+use kr_client::safety::Operation;
+use kr_health::partition::{ReplicaRow, describe_survivors, most_complete};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+
+use super::predict::{self, Placement};
+use super::state::{MIN_ISR, State};
+use super::verdict::{Review, Risk, Step, Warning};
+
+/// Hint of the refusals that protect the most complete replica.
+pub const ELECT_FIRST: &str =
+    "bring its brokers back, or first elect its most complete replica; see `kr partition explain`";
+
+pub fn elect(
+    election: Election,
+    partitions: &[TopicPartition],
+    state: &mut State,
+    review: &mut Review,
+) -> Step {
+    let (kind, risk) = match election {
+        Election::Preferred => ("preferred leaders", Risk::Careful),
+        Election::Unclean => ("leaders uncleanly", Risk::Lossy),
+    };
+    if election == Election::Unclean && !partitions.is_empty() {
+        review.warn(["records that only the last in-sync replicas have are lost permanently".to_owned()]);
+        review.warn(partitions.iter().filter_map(|name| survivors(name, state)).map(Warning::of_diagnosis));
+        if let Some(reason) = partitions.iter().find_map(|name| erased_records(name, state)) {
+            review.refuse(reason, &["compare the replicas with `kr partition explain`, and try again"]);
+        }
+    }
+    let action = format!("elect {kind} of {}", counted(partitions.len(), "partition"));
+    let mut step =
+        Step { partitions: partitions.len(), ..Step::new(action, Operation::PARTITION_ELECT, risk) };
+    for name in partitions {
+        let show = |at: &Placement| at.partition.leader.map_or("none".to_owned(), |id| id.to_string());
+        predict::update(&mut state.facts, name, |placement, _| {
+            let before = show(placement);
+            placement.elect(election);
+            step.effects.push(format!("{name}: leader {before} -> {}", show(placement)));
+        });
+        step.targets.push(name.topic.to_string());
+    }
+    step
+}
+
+fn survivors(name: &TopicPartition, state: &State) -> Option<String> {
+    let isr = &predict::partition(&state.facts, name)?.isr;
+    let complete = state.facts.eligible.get(name).filter(|_| isr.is_empty()).unwrap_or(isr);
+    let waiting = (!complete.is_empty())
+        .then(|| format!("; waiting for broker {} would lose nothing", comma_separated(complete)));
+    Some(format!("{name}: {}{}", describe_survivors(state.logs.get(name)?)?, waiting.unwrap_or_default()))
+}
+
+/// Describes the loss if an unclean election would now pick a replica with fewer records than another one that runs.
+pub fn erased_records(name: &TopicPartition, state: &State) -> Option<String> {
+    let logs = state.logs.get(name)?;
+    let mut placement = Placement::of(&state.facts, name).filter(|at| at.partition.leader.is_none())?;
+    placement.elect(Election::Unclean);
+    let (NodeId(picked), best) = (placement.partition.leader?, most_complete(logs)?);
+    // A replica that the changes add is empty.
+    let end =
+        logs.iter().find(|log| log.broker == picked).map_or(Some(0), |log: &ReplicaRow| log.end_offset)?;
+    let lost = best.end_offset?.checked_sub(end).filter(|lost| *lost > 0)?;
+    Some(format!(
+        "{name} has no leader, and an unclean election would pick broker {picked} and erase up to {} on broker {}",
+        counted(lost, "record"),
+        best.broker
+    ))
+}
+
+/// Reports the offline partitions of a topic, or of all, for which a new `min.insync.replicas` makes the controller
+/// forget who may lead (`ClearElrRecord`). Without eligible leader replicas, the last leader stays in the ISR.
+pub fn forgotten_leaders(only: Option<&str>, state: &mut State) -> Vec<(TopicPartition, Warning)> {
+    let facts = &mut state.facts;
+    let topics =
+        only.map_or(&facts.topics[..], |name| predict::topic(facts, name).map_or(&[], std::slice::from_ref));
+    let offline = topics.iter().flat_map(|topic| {
+        let partitions = topic.partitions.iter().filter(|at| at.leader.is_none() && at.isr.is_empty());
+        partitions.map(|at| TopicPartition::new(topic.name.as_str(), at.id))
+    });
+    let warning = |name: TopicPartition| {
+        let text = format!(
+            "{name} has no leader, and a change of {MIN_ISR} erases its eligible leaders: it stays offline even when its brokers return; bring them back first"
+        );
+        (name, Warning::from(text))
+    };
+    let warnings: Vec<_> = offline.map(warning).collect();
+    facts.eligible.extend(warnings.iter().map(|(name, _)| (name.clone(), Vec::new())));
+    warnings
+}

@@ -1,0 +1,143 @@
+//! Direct consequences of a new config or quota: the records that it deletes, and the clients that it stops. Pure.
+
+use kr_client::admin::{ConfigTarget, list_items};
+use kr_client::undo::QuotaBefore;
+use kr_health::nodes::Settings;
+
+use super::verdict::Risk;
+use crate::config::key_change::KeyChange;
+
+/// Consequence of a shorter retention.
+pub const DELETES: &str = "older records will be deleted";
+
+/// Bytes of a batch before its length. The default of `max.message.bytes` exceeds 1 MiB by these.
+const LOG_OVERHEAD: i64 = 12;
+
+/// Broker configs that decide who can connect. Most may have the prefix of a listener.
+const CONNECTION_KEYS: [&str; 5] = [
+    "listeners",
+    "listener.security.protocol.map",
+    "principal.builder.class",
+    "sasl.enabled.mechanisms",
+    "ssl.client.auth",
+];
+
+/// Returns the cleanup policy without which a topic config has no effect, if the topic is known to lack it.
+pub fn missing_policy(key: &str, topic: &Settings) -> Option<&'static str> {
+    let needed = match key {
+        "retention.ms" | "retention.bytes" => "delete",
+        "delete.retention.ms"
+        | "min.compaction.lag.ms"
+        | "max.compaction.lag.ms"
+        | "min.cleanable.dirty.ratio" => "compact",
+        _ => return None,
+    };
+    list_items(&topic.get("cleanup.policy")?.value).all(|policy| policy != needed).then_some(needed)
+}
+
+/// Returns a limit as a number. Negative values mean that there is none.
+fn limit(value: Option<&str>) -> Option<i64> {
+    value?.trim().parse().ok().map(|number: i64| if number < 0 { i64::MAX } else { number })
+}
+
+/// Returns the consequences of a change for a topic that then has these configs. Unknown values count as a loss.
+pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str)> {
+    let Some(key) = change.topic_key().filter(|key| missing_policy(key, topic).is_none()) else {
+        return Vec::new();
+    };
+    let (before, after) = (change.before.as_deref(), change.after.as_deref());
+    let setting = |key: &str| limit(topic.get(key).map(|setting| setting.value.as_str()));
+    let is_lower = limit(before).zip(limit(after)).is_some_and(|(before, after)| after < before);
+    // Brokers reject text that is no number, but Java reads the digits of all scripts.
+    let may_be_lower = is_lower
+        || after.is_none_or(|text| !text.is_ascii())
+        || before.is_none() && limit(after) != Some(i64::MAX);
+    let has = |list: Option<&str>, policy: &str| list.map(|list| list_items(list).any(|item| item == policy));
+    let adds = |policy: &str| has(before, policy) != Some(true) && has(after, policy) != Some(false);
+    let keeps_all = [setting("retention.ms"), setting("retention.bytes")] == [Some(i64::MAX); 2];
+    let exceeds_segment = setting("max.message.bytes")
+        .zip(setting("segment.bytes"))
+        .is_some_and(|(batch, segment)| batch - LOG_OVERHEAD > segment);
+    let sooner = "compacted topics will lose the old values of their keys sooner";
+    let (loss, warning) = (|text| vec![(Risk::Lossy, text)], |text| vec![(Risk::Careful, text)]);
+    match key {
+        "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower => loss(DELETES),
+        "cleanup.policy" if adds("compact") => {
+            [loss(DELETES), warning("new records without a key will be rejected")].concat()
+        }
+        "cleanup.policy" if adds("delete") && !keeps_all => loss(DELETES),
+        "min.compaction.lag.ms" if is_lower => loss(sooner),
+        "max.compaction.lag.ms" if is_lower => warning(sooner),
+        "remote.storage.enable" if before == Some("true") && after != before => {
+            loss("records in remote storage will be deleted")
+        }
+        "remote.log.delete.on.disable" if after == Some("true") => {
+            warning("disabling remote storage will delete its records")
+        }
+        "unclean.leader.election.enable" if after == Some("true") && after != before => {
+            loss("acknowledged records may be lost if a leader fails")
+        }
+        "max.message.bytes" if is_lower => warning("larger record batches will be rejected"),
+        "max.message.bytes" | "segment.bytes" if exceeds_segment => warning(
+            "batches above segment.bytes will be rejected despite max.message.bytes, and new replicas cannot copy them",
+        ),
+        "segment.ms" if is_lower && limit(after) < Some(10_000) => {
+            warning("so many segments can use up the open files of the brokers")
+        }
+        "message.timestamp.before.max.ms"
+        | "message.timestamp.after.max.ms"
+        | "message.timestamp.difference.max.ms"
+            if is_lower =>
+        {
+            warning("records whose timestamps differ more from the broker's time will be rejected")
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the consequence of a broker config for connections.
+pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
+    if !matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
+        || change.before == change.after
+    {
+        return None;
+    }
+    let is = |key: &&str| change.key.ends_with(key);
+    if CONNECTION_KEYS.iter().any(is) {
+        return Some((Risk::Careful, "clients and other brokers may no longer be able to connect"));
+    }
+    // The overrides are a list of `HOST:NUMBER`.
+    let lowest = |value: &Option<String>| {
+        list_items(value.as_ref()?).filter_map(|item| limit(item.rsplit(':').next())).min()
+    };
+    let after =
+        lowest(&change.after).filter(|after| lowest(&change.before).is_none_or(|before| *after < before))?;
+    let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(is);
+    match after {
+        // A broker needs several connections to each other one, and so does a single client.
+        ..5 if counts_all => {
+            Some((Risk::Lossy, "this locks out clients and other brokers, and also the undo of this change"))
+        }
+        ..50 if counts_all => {
+            Some((Risk::Careful, "further connections will be rejected, also those of this program"))
+        }
+        ..5 if is(&"max.connections.per.ip.overrides") => {
+            Some((Risk::Careful, "clients on these hosts will be locked out"))
+        }
+        ..5 if is(&"max.connection.creation.rate") => {
+            Some((Risk::Careful, "clients will time out while they connect"))
+        }
+        _ => None,
+    }
+}
+
+/// Returns true if a quota becomes so low that one ordinary request is throttled for about as long as clients wait.
+pub fn stops_clients(quota: &QuotaBefore) -> bool {
+    let least = match quota.key.as_str() {
+        "producer_byte_rate" | "consumer_byte_rate" => 1_000.0,
+        "request_percentage" | "controller_mutation_rate" => 0.1,
+        "connection_creation_rate" => 2.0,
+        _ => return false,
+    };
+    quota.after.is_some_and(|after| after < least && quota.before.is_none_or(|before| after < before))
+}

@@ -1,0 +1,377 @@
+//! Tests of the prediction for partitions and configs, each with its nearest harmless case.
+
+use kr_client::admin::{
+    ClusterNode, ConfigEdit, ConfigEntry, ConfigSource, ConfigTarget, Election, NewTopic, TopicPartition,
+    UpgradeType,
+};
+use kr_client::undo::QuotaBefore;
+use kr_health::nodes::Settings;
+use kr_health::partition::ReplicaRow;
+use kr_wire::ids::{NodeId, PartitionId};
+
+use super::{of, refusal, warnings};
+use crate::change::{Change, FeatureLevel, ReplicaMoves};
+use crate::config::key_change::KeyChange;
+use crate::reassign::plan::{Move, RequestedReplicas};
+use crate::review::state::{MIN_ISR, State};
+use crate::review::{Risk, predict};
+
+const LARGE: u64 = 5 << 20;
+
+fn new_topic(name: &str, assignments: &[&[i32]], configs: &[(&str, &str)]) -> NewTopic {
+    let configs = configs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    NewTopic {
+        name: name.to_owned(),
+        assignments: assignments.iter().map(|ids| nodes(ids)).collect(),
+        configs,
+        ..NewTopic::default()
+    }
+}
+
+/// Returns four brokers in two racks, and the topic "t" with one partition. Brokers that are out of sync are down.
+fn cluster(replicas: &[i32], isr: &[i32], min_isr: i32) -> State {
+    let mut state = State::default();
+    let broker = |id: i32| ClusterNode {
+        id: NodeId(id),
+        address: "b:1".parse().unwrap(),
+        rack: Some((id % 2).to_string()),
+        is_fenced: None,
+    };
+    state.facts.brokers =
+        (1..=4).filter(|id| isr.contains(id) || !replicas.contains(id)).map(broker).collect();
+    state.facts.caps_min_isr = true;
+    let topic = new_topic("t", &[replicas], &[(MIN_ISR, &min_isr.to_string())]);
+    predict::create_topic(&mut state.facts, &topic, &Settings::new());
+    state.facts.topic_configs.values_mut().flatten().for_each(|(_, setting)| setting.is_own = false);
+    state
+}
+
+fn moving(mut state: State, target: &[i32]) -> State {
+    predict::update(&mut state.facts, &partition(), |placement, facts| {
+        placement.reassign(&nodes(target), facts)
+    });
+    state
+}
+
+/// Returns a partition that has lost broker 3, its last in-sync replica, with the log ends of the others.
+fn offline(ends: &[(i32, i64)]) -> State {
+    let survivors: Vec<i32> = ends.iter().map(|(id, _)| *id).collect();
+    let mut state = cluster(&[&[3], &survivors[..]].concat(), &survivors, 1);
+    predict::update(&mut state.facts, &partition(), |at, _| {
+        (at.partition.leader, at.partition.isr) = (None, Vec::new())
+    });
+    let row =
+        |&(broker, end)| ReplicaRow { broker, end_offset: Some(end), alive: true, ..ReplicaRow::default() };
+    state.logs.insert(partition(), ends.iter().map(row).collect());
+    state
+}
+
+fn set(target: ConfigTarget, key: &str, before: &str, after: &str) -> Change {
+    let entry = ConfigEntry {
+        name: key.to_owned(),
+        value: Some(before.to_owned()),
+        source: ConfigSource::Default,
+        is_sensitive: false,
+        is_read_only: false,
+        synonyms: Vec::new(),
+        value_type: None,
+        documentation: None,
+    };
+    Change::SetConfigs(
+        vec![KeyChange::of(&target, &ConfigEdit::set(key, after), &[entry])],
+        ConfigTarget::to_string,
+    )
+}
+
+fn config(key: &str, before: &str, after: &str) -> Change {
+    set(ConfigTarget::Topic("t".to_owned()), key, before, after)
+}
+
+fn moved(from: &[i32], to: &[i32], bytes: u64) -> Change {
+    let moves = vec![Move { partition: partition(), from: nodes(from), to: nodes(to), bytes: Some(bytes) }];
+    Change::MoveReplicas(ReplicaMoves { moves, ..ReplicaMoves::default() })
+}
+
+fn partition() -> TopicPartition {
+    TopicPartition::new("t", PartitionId(0))
+}
+
+fn nodes(ids: &[i32]) -> Vec<NodeId> {
+    ids.iter().copied().map(NodeId).collect()
+}
+
+#[test]
+fn order_of_steps_decides_whether_writes_stop() {
+    let state = cluster(&[1], &[1], 1);
+    let (more, raise) = (moved(&[1], &[1, 2, 3], LARGE), config(MIN_ISR, "1", "2"));
+    let safe = of(&state, [more.clone(), raise.clone()]);
+    assert_eq!((safe.risk, warnings(&safe)), (Risk::Careful, vec![]));
+    assert!(
+        safe.effects.iter().any(|effect| effect.starts_with("waits until the new replicas of 1 partition"))
+    );
+    let harmful = of(&state, [raise, more]);
+    assert_eq!(harmful.risk, Risk::Lossy);
+    assert_eq!(
+        warnings(&harmful)[0],
+        "t-0 keeps 1 replica in sync and needs 2: writes with acks=all will be rejected until its new replicas are copied"
+    );
+}
+
+#[test]
+fn brief_copy_that_stops_writes_needs_no_confirmation() {
+    let brief = of(&cluster(&[1], &[1], 2), [moved(&[1], &[1, 2], 100)]);
+    assert_eq!(brief.risk, Risk::Careful);
+    assert!(warnings(&brief)[0].contains("will be rejected until"));
+}
+
+#[test]
+fn higher_minimum_waits_only_for_a_reassignment_that_can_satisfy_it() {
+    let mut state = moving(cluster(&[1], &[1], 1), &[1, 2, 3]);
+    let waiting = of(&state, [config(MIN_ISR, "1", "2")]);
+    assert_eq!(waiting.risk, Risk::Careful);
+    assert_eq!(
+        warnings(&waiting),
+        ["waits until the new replicas of 1 partition are in sync; see `kr reassign status`"]
+    );
+    predict::update(&mut state.facts, &partition(), |at, _| at.partition.offline = nodes(&[2, 3]));
+    let stuck = of(&state, [config(MIN_ISR, "1", "2")]);
+    assert_eq!(stuck.risk, Risk::Lossy);
+    assert_eq!(
+        warnings(&stuck),
+        ["t-0 keeps 1 replica in sync and needs 2: writes with acks=all will be rejected"]
+    );
+}
+
+#[test]
+fn writes_stop_by_a_cancellation_a_default_or_a_removed_broker() {
+    let mut growing = moving(cluster(&[1, 2], &[1], 2), &[1, 2, 3, 4]);
+    predict::update(&mut growing.facts, &partition(), |at, _| at.partition.isr.push(NodeId(3)));
+    let reassignment = predict::reassignment(&growing.facts, &partition()).unwrap().clone();
+    for (state, change) in [
+        (growing, Change::CancelMoves([(partition(), reassignment)].into())),
+        (cluster(&[1, 2], &[1], 1), set(ConfigTarget::BrokerDefault, MIN_ISR, "1", "2")),
+        (cluster(&[1, 2], &[1, 2], 2), Change::UnregisterBroker(NodeId(2))),
+    ] {
+        let review = of(&state, [change]);
+        assert_eq!(review.risk, Risk::Lossy);
+        assert!(
+            warnings(&review).iter().any(|text| text.starts_with("t-0 keeps 1 replica in sync and needs 2")),
+            "{review:?}"
+        );
+    }
+}
+
+#[test]
+fn partition_that_rejected_writes_before_is_not_reported() {
+    assert_eq!(warnings(&of(&cluster(&[1, 2, 3, 4], &[1], 2), [config(MIN_ISR, "2", "3")])), [""; 0]);
+}
+
+#[test]
+fn old_brokers_reject_writes_with_fewer_replicas_than_the_minimum() {
+    let mut state = cluster(&[1], &[1], 1);
+    state.facts.caps_min_isr = false;
+    let review = of(&state, [config(MIN_ISR, "1", "2")]);
+    assert_eq!(review.risk, Risk::Lossy);
+    assert!(warnings(&review)[1].contains("min.insync.replicas exceeds the number of replicas"));
+}
+
+#[test]
+fn unknown_minimum_is_not_taken_for_harmless() {
+    let mut state = cluster(&[1], &[1], 1);
+    state.facts.topic_configs.clear();
+    assert!(
+        warnings(&of(&state, [moved(&[1], &[1, 2], 0)]))[0].starts_with("topic \"t\" may stop taking writes")
+    );
+}
+
+#[test]
+fn configs_that_delete_or_reject_records_are_named() {
+    let state = State { expiring_records: [("t".to_owned(), 7)].into(), ..State::default() };
+    for (key, before, after, risk, text) in [
+        ("retention.ms", "9", "5", Risk::Lossy, "older records will be deleted (7 at present)"),
+        ("cleanup.policy", "compact", "compact,delete", Risk::Lossy, "older records will be deleted"),
+        ("max.message.bytes", "900", "50", Risk::Careful, "larger record batches will be rejected"),
+        (
+            "min.compaction.lag.ms",
+            "9",
+            "0",
+            Risk::Lossy,
+            "compacted topics will lose the old values of their keys sooner",
+        ),
+    ] {
+        let review = of(&state, [config(key, before, after)]);
+        assert_eq!(
+            (review.risk, warnings(&review)),
+            (risk, vec![format!("{key} of topic \"t\": {text}").as_str()])
+        );
+        assert_eq!(warnings(&of(&state, [config(key, after, before)])), [""; 0], "{key}");
+    }
+}
+
+#[test]
+fn every_spelling_of_a_loss_needs_a_confirmation() {
+    for (key, before, after, risk) in [
+        ("retention.ms", "9", " 5\t", Risk::Lossy),
+        ("retention.ms", "-1", "+05", Risk::Lossy),
+        ("retention.ms", "9", "٥", Risk::Lossy),
+        ("retention.bytes", "5", " -1", Risk::Careful),
+        ("retention.ms", "5", "x", Risk::Careful),
+        ("unclean.leader.election.enable", "false", "True ", Risk::Lossy),
+        ("unclean.leader.election.enable", "true", "FALSE", Risk::Careful),
+    ] {
+        assert_eq!(of(&State::default(), [config(key, before, after)]).risk, risk, "{key}={after}");
+    }
+}
+
+#[test]
+fn config_is_judged_together_with_the_others_of_its_topic() {
+    let (policy, size) = ("cleanup.policy", "max.message.bytes");
+    for (other, change, expected) in [
+        ((policy, "compact"), config("retention.ms", "9", "1"), None),
+        ((policy, "compact,delete"), config("retention.ms", "9", "1"), Some("will be deleted")),
+        ((policy, "compact"), set(ConfigTarget::BrokerDefault, "log.retention.ms", "9", "1"), None),
+        (
+            (policy, "delete"),
+            set(ConfigTarget::BrokerDefault, "log.retention.ms", "9", "1"),
+            Some("will be deleted"),
+        ),
+        ((policy, "delete"), config("delete.retention.ms", "9", "1"), None),
+        ((policy, "delete"), config("min.compaction.lag.ms", "9", "1"), None),
+        ((policy, "delete"), config(policy, "delete", "compact"), Some("without a key")),
+        ((size, "5000000"), config("segment.bytes", "9999999", "1048576"), Some("above segment.bytes")),
+        ((size, "1048588"), config("segment.bytes", "9999999", "1048576"), None),
+        ((size, "9"), config("segment.ms", "9999999", "1"), Some("open files")),
+        ((size, "9"), config("segment.ms", "9999999", "60000"), None),
+        (
+            (size, "9"),
+            set(ConfigTarget::BrokerDefault, "max.connections.per.ip", "9999", "1"),
+            Some("locks out"),
+        ),
+        ((size, "9"), set(ConfigTarget::BrokerDefault, "max.connections.per.ip", "9999", "500"), None),
+    ] {
+        let mut state = State::default();
+        predict::create_topic(&mut state.facts, &new_topic("t", &[&[1]], &[other]), &Settings::new());
+        expect(&state, change, expected);
+    }
+}
+
+/// Checks that a change has a warning with this text, or none at all.
+#[track_caller]
+fn expect(state: &State, change: Change, expected: Option<&str>) {
+    let found = warnings(&of(state, [change.clone()])).join("; ");
+    assert!(expected.map_or(found.is_empty(), |text| found.contains(text)), "{change:?}: {found}");
+}
+
+#[test]
+fn quota_that_stops_clients_has_a_warning() {
+    for (rate, expected) in [(10.0, Some("will time out")), (1024.0, None)] {
+        let quota = QuotaBefore {
+            entity: [("user".to_owned(), None)].into(),
+            key: "producer_byte_rate".to_owned(),
+            before: None,
+            after: Some(rate),
+        };
+        expect(&State::default(), Change::SetQuotas(vec![quota]), expected);
+    }
+}
+
+#[test]
+fn new_findings_of_the_diagnosis_are_warnings() {
+    let create =
+        |assignments: &[&[i32]]| Change::CreateTopics(vec![new_topic("u", assignments, &[(MIN_ISR, "2")])]);
+    for (change, expected) in [
+        (config(MIN_ISR, "1", "3"), Some("P07")),
+        (config(MIN_ISR, "1", "2"), None),
+        (moved(&[1, 2, 3], &[1, 3], 0), Some("P09")),
+        (moved(&[1, 2, 3], &[1], 0), Some("P05")),
+        (moved(&[1, 2, 3], &[1, 2, 4], 0), None),
+        (create(&[&[1, 2]]), Some("P07")),
+        (create(&[&[1, 2, 9]]), Some("afterwards, broker 9 is down")),
+        (create(&[&[1, 2, 3]]), None),
+    ] {
+        expect(&cluster(&[1, 2, 3], &[1, 2, 3], 1), change, expected);
+    }
+}
+
+#[test]
+fn only_a_move_to_fewer_replicas_waits_for_a_dead_one_that_stays() {
+    let state = cluster(&[1, 2, 3], &[1, 3], 1);
+    expect(&state, moved(&[1, 2, 3], &[1, 2], 0), Some("cannot finish until broker 2 is back"));
+    expect(&state, moved(&[1, 2, 3], &[1, 2, 4], 0), None);
+}
+
+#[test]
+fn no_change_lets_an_election_erase_the_surviving_records() {
+    let (elect, unclean) = (
+        || Change::ElectLeaders(Election::Unclean, vec![partition()]),
+        || config("unclean.leader.election.enable", "false", "true"),
+    );
+    let (one, two) = (offline(&[(2, 1000)]), offline(&[(1, 10), (2, 1000)]));
+    for (state, changes, is_refused) in [
+        (&one, vec![moved(&[3, 2], &[1, 2], 0)], true),
+        (&one, vec![moved(&[3, 2], &[2, 1], 0)], false),
+        (&two, vec![elect()], true),
+        (&two, vec![moved(&[3, 1, 2], &[2, 3, 1], 0), elect()], false),
+        (&one, vec![elect()], false),
+        (&two, vec![unclean()], true),
+        (&one, vec![unclean()], false),
+    ] {
+        let review = of(state, changes);
+        assert_eq!(
+            refusal(&review).is_some_and(|why| why.ends_with("records on broker 2")),
+            is_refused,
+            "{review:?}"
+        );
+    }
+}
+
+#[test]
+fn new_minimum_erases_the_eligible_leaders_of_an_offline_partition() {
+    assert_eq!(of(&offline(&[]), [config(MIN_ISR, "2", "1")]).risk, Risk::Lossy);
+    expect(
+        &offline(&[]),
+        set(ConfigTarget::BrokerDefault, MIN_ISR, "2", "1"),
+        Some("erases its eligible leaders"),
+    );
+    expect(&cluster(&[1, 2], &[1], 2), config(MIN_ISR, "2", "1"), None);
+}
+
+#[test]
+fn eligible_leaders_need_a_minimum_for_the_whole_cluster() {
+    let level = FeatureLevel { name: "eligible.leader.replicas.version".to_owned(), before: 0, after: 1 };
+    let upgrade = Change::SetFeatures(UpgradeType::Upgrade, vec![level]);
+    expect(&State::default(), upgrade.clone(), Some("value of the active controller"));
+    assert_eq!(
+        warnings(&of(&State::default(), [set(ConfigTarget::BrokerDefault, MIN_ISR, "2", "2"), upgrade])),
+        [""; 0]
+    );
+}
+
+#[test]
+fn plan_from_before_a_higher_replication_factor_is_refused() {
+    for (then, is_refused, is_warned) in
+        [(Some(nodes(&[1, 4])), true, false), (Some(nodes(&[3, 2, 1])), false, false), (None, false, true)]
+    {
+        let Change::MoveReplicas(mut step) = moved(&[1, 2, 3], &[1, 2], 0) else { unreachable!() };
+        step.requested.insert(partition(), RequestedReplicas { planned_from: then, ..nodes(&[1, 2]).into() });
+        let review = of(&cluster(&[1, 2, 3], &[1, 2, 3], 1), [Change::MoveReplicas(step)]);
+        assert_eq!((refusal(&review).is_some(), !warnings(&review).is_empty()), (is_refused, is_warned));
+    }
+}
+
+#[test]
+fn partitions_are_grouped_by_topic_and_internal_topics_come_last() {
+    let mut state = cluster(&[1, 2], &[1], 1);
+    let defaults = state.facts.topic_configs["t"].clone();
+    predict::create_topic(
+        &mut state.facts,
+        &new_topic("__consumer_offsets", &[&[1, 2][..]; 50], &[]),
+        &defaults,
+    );
+    let review = of(&state, [set(ConfigTarget::BrokerDefault, MIN_ISR, "1", "2")]);
+    assert!(
+        warnings(&review)[0].starts_with("t-0 ")
+            && warnings(&review)[1].ends_with("(and 49 more partitions of this topic)")
+    );
+    assert_eq!(review.consequences().len(), 51);
+}

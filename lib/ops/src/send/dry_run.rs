@@ -1,0 +1,96 @@
+//! Finds the failures that a real run is known to have. The cluster validates what it can, and the user's rights tell the rest.
+
+use std::collections::BTreeSet;
+
+use kr_client::admin::AclOperation;
+use kr_client::{Client, Error, ErrorCode};
+
+use super::{Sent, Target, requests};
+use crate::change::{Change, GroupOffsets};
+use crate::denied;
+use crate::error::OpsError;
+use crate::reassign::cancellation;
+
+/// Checks all steps against the present state, and changes nothing.
+pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsError> {
+    let mut sent = Sent { steps: changes.len(), ..Sent::default() };
+    for change in changes {
+        match change {
+            Change::DeleteTopics(topics) => {
+                let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
+                sent.record(denied::topic_deletions(client, &names).await, Target::Topic);
+            }
+            Change::TrimPartitions(trims) => {
+                let names =
+                    Vec::from_iter(trims.iter().map(|trim| &*trim.partition.topic).collect::<BTreeSet<_>>());
+                sent.record(
+                    denied::topics(client, &names, AclOperation::Delete, "delete records of").await,
+                    Target::Topic,
+                );
+            }
+            Change::CancelMoves(under_way) => {
+                sent.record(cancellation::predict_failures(client, under_way).await?, Target::Partition)
+            }
+            Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
+                offsets(client, groups, &mut sent).await
+            }
+            Change::DeleteGroups(groups) => {
+                let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
+                sent.record(
+                    denied::groups(client, &ids, AclOperation::Delete, "delete").await,
+                    Target::Group,
+                );
+            }
+            Change::RemoveMembers { group, members, .. } => {
+                sent.record(
+                    denied::groups(
+                        client,
+                        std::slice::from_ref(group),
+                        AclOperation::Read,
+                        "remove members of",
+                    )
+                    .await,
+                    Target::Group,
+                );
+                let unknown = members
+                    .iter()
+                    .filter(|member| member.client.is_none() && sent.failures.is_empty())
+                    .map(|member| {
+                        let what = format!("remove {} of group \"{group}\"", member.name);
+                        (
+                            member.name.to_string(),
+                            Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)),
+                        )
+                    });
+                sent.record(unknown.collect::<Vec<_>>(), Target::Named);
+            }
+            // This fails like the creation if tokens are disabled or not allowed on this connection.
+            Change::CreateToken { .. } => drop(client.list_tokens(None).await?),
+            _ => requests::send_or_validate(client, change, true, &mut sent).await?,
+        }
+    }
+    Ok(sent)
+}
+
+async fn offsets(client: &Client, groups: &[GroupOffsets], sent: &mut Sent) {
+    for (is_commit, right, verb) in
+        [(true, AclOperation::Read, "set the offsets of"), (false, AclOperation::Delete, "delete offsets of")]
+    {
+        let mut having: Vec<_> = groups
+            .iter()
+            .filter(|group| group.offsets.iter().any(|edit| edit.after.is_some() == is_commit))
+            .collect();
+        let ids: Vec<String> = having.iter().map(|group| group.group.clone()).collect();
+        if ids.is_empty() {
+            continue;
+        }
+        sent.record(denied::groups(client, &ids, right, verb).await, Target::Group);
+        having.retain(|group| sent.is_made(&Target::Group(group.group.clone())));
+        let topics: BTreeSet<&str> =
+            having.iter().flat_map(|group| &group.offsets).map(|edit| &*edit.partition.topic).collect();
+        sent.record(
+            denied::topics(client, &Vec::from_iter(topics), AclOperation::Read, verb).await,
+            Target::Topic,
+        );
+    }
+}

@@ -1,0 +1,96 @@
+//! Sends reviewed changes, and derives their undo. Single commands, `kr apply`, `kr undo`, `kr dev up --file` and the screen
+//! all end here, so what was reviewed is what is sent.
+//!
+//! After a step with a failure, the later ones are not sent: an ACL is never removed unless the one that replaces it was
+//! added. Copies of records and changes of a schema registry have their own senders.
+
+mod dry_run;
+mod moves;
+pub(crate) mod offsets;
+mod requests;
+mod sent;
+mod undo;
+
+use kr_client::undo::UndoData;
+use kr_client::{Client, Route};
+
+pub use self::dry_run::validate;
+pub use self::sent::{Sent, Target};
+use crate::change::{Change, Source};
+use crate::error::OpsError;
+use crate::observer::{Event, Observer};
+use crate::passwords::Passwords;
+use crate::reassign::execution::ExecutionEnvironment;
+use crate::review::{Reviewed, wait};
+
+/// Everything that steps need from the process that sends them.
+pub struct SendOptions {
+    /// Files and signals for reassignments.
+    pub moves: ExecutionEnvironment,
+    /// Passwords that were resolved after the confirmation.
+    pub passwords: Passwords,
+}
+
+/// Makes changes that the user has confirmed. Fails if the review refuses them, or if a request gets no answer.
+pub async fn send(
+    client: &Client,
+    reviewed: &Reviewed,
+    options: &SendOptions,
+    observer: &mut dyn Observer,
+) -> Result<Sent, OpsError> {
+    reviewed.check()?;
+    reviewed.review().operations.iter().for_each(|operation| client.options().guard.consent(*operation));
+    let intent = reviewed.intent();
+    // The journal gets each part of a plan before its requests, so that even a killed process can be undone.
+    let is_plan = intent.source == Source::Computed && intent.undoes.is_none();
+    let observer = &mut Journaled { observer, is_plan };
+    let (mut sent, mut parts, mut has_moved) = (Sent::default(), Some(Vec::new()), false);
+    for change in &intent.changes {
+        has_moved |= matches!(change, Change::MoveReplicas(_));
+        if is_plan && has_moved {
+            catch_up(client).await;
+        }
+        wait::until_ready(client, change, observer).await?;
+        let change = &*requests::with_new_partitions(client, change, observer).await?;
+        let deleted = undo::deleted_topics(client, change).await;
+        let with_step = |sent: &Sent| {
+            let is_changed =
+                |target: &Target| if is_plan { sent.may_be_made(target) } else { sent.is_made(target) };
+            Some([parts.clone()?, undo::of(change, sent, &deleted, &is_changed)?].concat())
+        };
+        if is_plan && let Some(parts) = with_step(&sent) {
+            observer.notify(Event::Intent(UndoData::Parts { parts }));
+        }
+        Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
+        (parts, sent.steps) = (with_step(&sent), sent.steps + 1);
+        if !sent.failures.is_empty() {
+            break;
+        }
+    }
+    if is_plan {
+        catch_up(client).await;
+    }
+    sent.undo = parts.and_then(|mut parts| {
+        if is_plan || parts.len() > 1 { Some(UndoData::Parts { parts }) } else { parts.pop() }
+    });
+    Ok(sent)
+}
+
+/// Passes on all events but the undo data of a wave of moves, if the journal has it already as a part of a plan.
+struct Journaled<'a> {
+    observer: &'a mut dyn Observer,
+    is_plan: bool,
+}
+
+impl Observer for Journaled<'_> {
+    fn notify(&mut self, event: Event) {
+        if !self.is_plan || !matches!(event, Event::PartCompleted(_)) {
+            self.observer.notify(event);
+        }
+    }
+}
+
+async fn catch_up(client: &Client) {
+    let brokers: Vec<Route<'_>> = client.view().brokers().map(|broker| Route::Broker(broker.id)).collect();
+    client.catch_up(&brokers).await;
+}

@@ -1,0 +1,323 @@
+//! Runs a plan: sets throttles, starts waves, waits for them and verifies the result.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use kr_client::Client;
+use kr_client::admin::TopicPartition;
+use kr_client::cluster_view::Partition;
+use kr_client::undo::ConfigsBefore;
+use kr_collections::CollectMap as _;
+use kr_health::Replication;
+use kr_health::collect;
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+use tokio::time::Instant;
+
+use super::undo;
+use crate::change::ReplicaMoves;
+use crate::error::{Kind, OpsError};
+use crate::observer::{Event, Observer, StepProgress};
+use crate::reassign::execution::ExecutionEnvironment;
+use crate::reassign::plan::{Move, RequestedReplicas};
+use crate::reassign::progress::{self, MoveProgress};
+use crate::reassign::throttle;
+use crate::report::{Failure, Report, failures};
+
+/// Maximum time until every broker shows the result of a reassignment.
+const SHOWN_WITHIN: Duration = Duration::from_secs(5);
+
+/// Execution of a plan.
+pub(crate) struct PlanExecution<'a> {
+    /// Client of the cluster.
+    pub client: &'a Client,
+    /// Moves to execute.
+    pub step: &'a ReplicaMoves,
+    /// Files and signals of the caller.
+    pub environment: &'a ExecutionEnvironment,
+}
+
+impl PlanExecution<'_> {
+    /// Runs the plan, and returns the moves that are done or started, with the failures. Throttles are removed even if waves
+    /// failed. After an interrupt they remain, because the reassignment continues.
+    pub async fn carry_out(&self, observer: &mut dyn Observer) -> Result<Report<Move>, OpsError> {
+        let store = self.environment.throttle_file.as_deref();
+        let mut limits = throttle::Limits::default();
+        if let Some(rate) = self.step.how.throttle {
+            let under_way = self.client.list_reassignments(None).await?;
+            // A move that replaces a running one copies from the original replicas.
+            let from_origin = |change: &Move| match under_way.get(&change.partition) {
+                Some(moving) => Move { from: moving.origin(), ..change.clone() },
+                None => change.clone(),
+            };
+            limits = throttle::limits(&self.step.moves.iter().map(from_origin).collect::<Vec<_>>(), rate);
+        }
+        if let Some(rate) = self.step.how.directory_throttle {
+            let moved =
+                self.step.moves.iter().filter_map(|change| self.step.requested.get(&change.partition));
+            limits.add_directories(moved.flat_map(|wanted| wanted.directories.keys().copied()), rate);
+        }
+        let mut throttles = Vec::new();
+        if !limits.is_empty() {
+            let live = self.client.view().brokers().map(|broker| broker.id).collect();
+            throttles = throttle::set(self.client, &limits, &live, store, observer).await?;
+        }
+        let mut report = Report::default();
+        let moved = self.waves(&throttles, &mut report, observer).await;
+        if !throttles.is_empty() && !is_interrupted(&moved) {
+            let left = throttle::restore(self.client, &throttles, store, observer).await;
+            if !left.is_empty() {
+                observer.warn(format!("throttles remain at {}", left.join(", ")));
+                observer.notify(Event::Hint("remove them with `kr throttle clear --stale`".to_owned()));
+            }
+        }
+        moved.map(|()| report)
+    }
+
+    async fn waves(
+        &self,
+        throttles: &[ConfigsBefore],
+        report: &mut Report<Move>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let size =
+            self.step.how.wave.and_then(|size| usize::try_from(size).ok()).unwrap_or(self.step.moves.len());
+        let mut waves = self.step.moves.chunks(size.max(1));
+        while let Some(wave) = waves.next() {
+            if self.step.how.pauses_on_urp {
+                self.wait_for_health(observer).await?;
+            }
+            if !report.items.is_empty() {
+                throttle::renew(self.client, throttles, observer).await;
+            }
+            let started = self.start(wave, report).await?;
+            observer.notify(Event::PartCompleted(undo::of_moves(started.iter().copied())));
+            if self.step.how.only_starts {
+                report.items.extend(started.into_iter().cloned());
+                continue;
+            }
+            let copied = self.wait(&started, observer).await;
+            observer.notify(Event::ProgressEnded);
+            copied?;
+            let copied = self.wait_for_directories(&started, observer).await;
+            observer.notify(Event::ProgressEnded);
+            copied?;
+            // If this wave was cancelled by someone, do not start the next one.
+            if self.finish(&started, report).await? && waves.len() > 0 {
+                report.failures.push(not_started(waves.map(<[Move]>::len).sum()));
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts a wave. Moves that cannot be started are added to the failures.
+    async fn start<'m>(
+        &self,
+        wave: &'m [Move],
+        report: &mut Report<Move>,
+    ) -> Result<Vec<&'m Move>, OpsError> {
+        let request: BTreeMap<_, _> = wave
+            .iter()
+            .filter(|change| change.from != change.to)
+            .map(|change| (change.partition.clone(), Some(change.to.clone())))
+            .collect_map();
+        let mut started: Vec<&Move> = wave.iter().collect();
+        if !request.is_empty() {
+            let results = self.client.alter_reassignments(&request).await?;
+            started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
+            report.failures.extend(failures(results));
+        }
+        let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
+        for change in &started {
+            for (node, directory) in
+                self.step.requested.get(&change.partition).into_iter().flat_map(|wanted| &wanted.directories)
+            {
+                directories.entry(*node).or_default().insert(change.partition.clone(), directory.clone());
+            }
+        }
+        let mut unmoved = BTreeSet::new();
+        for (broker, moves) in directories {
+            for (name, result) in self.client.move_replicas(broker, &moves).await? {
+                // A replica that does not exist yet will be created in the requested directory.
+                if let Err(error) = result
+                    && error.code() != Some(kr_client::ErrorCode::REPLICA_NOT_AVAILABLE)
+                {
+                    report.failures.push(Failure::of(format!("{name} on broker {broker}"), &error));
+                    unmoved.insert(name);
+                }
+            }
+        }
+        started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
+        Ok(started)
+    }
+
+    /// Waits until a wave is complete, showing its progress and the slowest partition.
+    async fn wait(&self, wave: &[&Move], observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let names: Vec<TopicPartition> = wave.iter().map(|change| change.partition.clone()).collect();
+
+        // Completed moves are no longer listed, but still count for the progress.
+        let mut all: BTreeMap<TopicPartition, u64> = BTreeMap::new();
+        loop {
+            let under_way = self.client.list_reassignments(Some(&names)).await?;
+            if under_way.is_empty() {
+                return Ok(());
+            }
+            let (rows, _) = progress::progress(self.client, &under_way).await;
+            for row in &rows {
+                all.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
+            }
+            let total: u64 = all.values().sum();
+            let left: u64 = rows.iter().map(MoveProgress::bytes_left).sum();
+            let mut state = format!("{} of {} partitions in progress", under_way.len(), names.len());
+            if let Some(slowest) = progress::slowest(&rows) {
+                state.push_str(&format!("; {slowest}"));
+            }
+            let done = total.saturating_sub(left);
+            observer.notify(Event::Progress(StepProgress { label: "moving replicas", done, total, state }));
+            self.pause().await?;
+        }
+    }
+
+    /// Waits until the replicas of a wave are in their new directories.
+    async fn wait_for_directories(
+        &self,
+        wave: &[&Move],
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> = wave
+            .iter()
+            .filter_map(|change| self.step.requested.get_key_value(&change.partition))
+            .collect_map();
+        let brokers: BTreeSet<NodeId> =
+            sent.values().flat_map(|wanted| wanted.directories.keys().copied()).collect();
+        if brokers.is_empty() {
+            return Ok(());
+        }
+        let brokers: Vec<NodeId> = brokers.into_iter().collect();
+        let topics: BTreeSet<String> = sent.keys().map(|name| name.topic.to_string()).collect();
+        let topics: Vec<String> = topics.into_iter().collect();
+
+        let mut most = 0;
+        loop {
+            let mut in_progress = Vec::new();
+            for (broker, dirs) in self.client.describe_log_dirs(&brokers, Some(&topics)).await {
+                let replicas = dirs?.into_iter().flat_map(|dir| dir.replicas);
+                let is_ours = |replica: &kr_client::admin::LogDirReplica| {
+                    replica.is_future && sent.contains_key(&replica.partition)
+                };
+                in_progress.extend(replicas.filter(is_ours).map(|replica| (broker, replica)));
+            }
+            let Some((broker, first)) = in_progress.first() else {
+                return Ok(());
+            };
+            let bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
+                sum.saturating_add(u64::try_from(replica.bytes).unwrap_or(0))
+            };
+            most = most.max(in_progress.len());
+            let state = format!(
+                "{} of {most} replicas are being copied; {} on broker {broker} is {} behind",
+                in_progress.len(),
+                first.partition,
+                counted(first.offset_lag.max(0), "record")
+            );
+            let (label, done) =
+                ("moving replicas between log directories", in_progress.iter().fold(0, bytes));
+            observer.notify(Event::Progress(StepProgress { label, done, total: 0, state }));
+            self.pause().await?;
+        }
+    }
+
+    /// Waits until all partitions outside the plan are in sync.
+    async fn wait_for_health(&self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let ours: BTreeSet<&TopicPartition> =
+            self.step.moves.iter().map(|change| &change.partition).collect();
+        let mut reported = 0;
+        loop {
+            let topics = self.client.list_topics().await?;
+            let added = collect::added_replicas(self.client, &topics).await;
+            let sick = topics.iter().flat_map(|topic| {
+                let is_sick =
+                    |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();
+                let name = |p: &Partition| TopicPartition::new(topic.name.as_str(), p.id);
+                topic.partitions.iter().filter(is_sick).map(name).collect::<Vec<_>>()
+            });
+            let count = sick.filter(|name| !ours.contains(name)).count();
+            if count == 0 {
+                return Ok(());
+            }
+            if count != reported {
+                observer.note(format!("paused: {count} other partitions are under-replicated"));
+                reported = count;
+            }
+            self.pause().await?;
+        }
+    }
+
+    async fn pause(&self) -> Result<(), OpsError> {
+        tokio::select! {
+            () = tokio::time::sleep(self.step.how.interval) => Ok(()),
+            () = (self.environment.interrupted)() => Err(OpsError::new(Kind::Interrupted, "interrupted")
+                .hint("the cluster continues with running reassignments; see `kr reassign status`")
+                .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel`")),
+        }
+    }
+
+    /// Returns the replicas of a wave's partitions. Waits for the expected ones up to a time limit, because brokers
+    /// learn of a completed reassignment with a delay.
+    async fn shown(&self, wave: &[&Move]) -> Result<Vec<Option<Vec<NodeId>>>, OpsError> {
+        let mut names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
+        names.dedup();
+        let deadline = Instant::now() + SHOWN_WITHIN;
+        loop {
+            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect_map();
+            let replicas = |change: &&Move| {
+                let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
+                Some(topic.partition(change.partition.partition)?.replicas.clone())
+            };
+            let seen: Vec<Option<Vec<NodeId>>> = wave.iter().map(replicas).collect();
+            let is_done = wave.iter().zip(&seen).all(|(change, now)| now.as_ref() == Some(&change.to));
+            if is_done || Instant::now() >= deadline {
+                return Ok(seen);
+            }
+            self.pause().await?;
+        }
+    }
+
+    /// Compares the result of a wave with the plan. Returns true if someone cancelled or changed it.
+    async fn finish(&self, wave: &[&Move], report: &mut Report<Move>) -> Result<bool, OpsError> {
+        let mut is_stopped = false;
+        for (change, now) in wave.iter().zip(self.shown(wave).await?) {
+            match now {
+                Some(now) if now == change.to => report.items.push(Move::clone(change)),
+                now => {
+                    is_stopped |= now.is_some();
+                    let now = now.map_or("none".to_owned(), |now| comma_separated(&now));
+                    let to = comma_separated(&change.to);
+                    let name = &change.partition;
+                    report.failures.push(not_reassigned(
+                        name.to_string(),
+                        format!("{name} has replicas {now} instead of {to}: someone cancelled or changed the reassignment"),
+                    ));
+                }
+            }
+        }
+        Ok(is_stopped)
+    }
+}
+
+fn not_reassigned(target: String, message: String) -> Failure {
+    Failure::new("NOT_REASSIGNED", target, message).hint("execute the plan again")
+}
+
+/// Returns a failure for the waves after a cancelled one.
+fn not_started(partitions: usize) -> Failure {
+    let message =
+        format!("{partitions} more partitions were not started, because the reassignment was cancelled");
+    not_reassigned("later waves".to_owned(), message)
+}
+
+fn is_interrupted(result: &Result<(), OpsError>) -> bool {
+    matches!(result, Err(error) if error.kind == Kind::Interrupted)
+}

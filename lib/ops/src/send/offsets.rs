@@ -1,0 +1,112 @@
+//! Commits and deletes the offsets of groups, and reads the committed ones back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{GroupType, NewOffset, TopicPartition};
+use kr_client::{Client, Error, ErrorCode};
+use kr_collections::CollectMap as _;
+
+use super::{Sent, Target, undo};
+use crate::change::GroupOffsets;
+use crate::observer::{Event, Observer};
+use crate::report::Failure;
+
+/// Errors of a commit for a group that has members.
+const ACTIVE: [ErrorCode; 5] = [
+    ErrorCode::UNKNOWN_MEMBER_ID,
+    ErrorCode::STALE_MEMBER_EPOCH,
+    ErrorCode::ILLEGAL_GENERATION,
+    ErrorCode::NON_EMPTY_GROUP,
+    ErrorCode::REBALANCE_IN_PROGRESS,
+];
+
+/// Changes the offsets. A failure in one group does not affect the others.
+pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, observer: &mut dyn Observer) {
+    for group in groups {
+        let known = sent.failures.len();
+        if let Err(error) = commit(client, group, sent).await {
+            sent.fail(Target::Group(group.group.clone()), group.group.clone(), &error);
+        }
+        for (_, failure) in sent.failures[known..]
+            .iter_mut()
+            .filter(|(_, it)| ACTIVE.iter().any(|code| it.code == Some(code.0)))
+        {
+            failure.hint = Some("members joined in the meantime; stop them and try again".to_owned());
+        }
+        delete(client, group, sent).await;
+        observer.notify(Event::PartCompleted(undo::of_offsets(group, &|target| sent.is_made(target))));
+    }
+}
+
+async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Result<(), Error> {
+    let id = &group.group;
+    let wanted: BTreeMap<TopicPartition, NewOffset> = group
+        .offsets
+        .iter()
+        .filter_map(|edit| Some((edit.partition.clone(), edit.after.clone()?)))
+        .collect_map();
+    let results = match group.group_type {
+        _ if wanted.is_empty() => return Ok(()),
+        GroupType::Share => {
+            client
+                .set_share_offsets(id, &wanted.iter().map(|(at, new)| (at.clone(), new.offset)).collect_map())
+                .await?
+        }
+        _ => client.set_group_offsets(id, &wanted).await?,
+    };
+    if sent.values(results, |partition| Target::Offset(id.clone(), partition)).is_empty() {
+        return Ok(());
+    }
+    let committed =
+        match client.offsets_of_groups(&[(id.clone(), group.group_type)].into()).await.remove(id).transpose()
+        {
+            Ok(committed) => committed.unwrap_or_default(),
+            Err(error) => {
+                sent.failures.push((Target::Group(id.clone()), Failure::of(id, &error)));
+                return Ok(());
+            }
+        };
+    for (partition, NewOffset { offset: new, .. }) in wanted {
+        let (found, target) = (
+            committed.get(&partition).map(|found| found.offset),
+            Target::Offset(id.clone(), partition.clone()),
+        );
+        sent.verified.insert(target.clone(), found == Some(new));
+        if found != Some(new) && sent.is_made(&target) {
+            let found = found.map_or_else(|| "nothing".to_owned(), |offset| offset.to_string());
+            let message = format!(
+                "group \"{id}\" has {found} committed for {partition}, although the cluster accepted {new}"
+            );
+            let hint = "a member may have joined in the meantime; see `kr group describe`";
+            sent.failures
+                .push((target, Failure::new("NOT_VERIFIED", partition.to_string(), message).hint(hint)));
+        }
+    }
+    Ok(())
+}
+
+async fn delete(client: &Client, group: &GroupOffsets, sent: &mut Sent) {
+    let (id, target) = (&group.group, |partition| Target::Offset(group.group.clone(), partition));
+    let deleted = group.offsets.iter().filter(|edit| edit.after.is_none()).map(|edit| edit.partition.clone());
+    let partitions: Vec<_> = deleted.filter(|partition| sent.is_made(&target(partition.clone()))).collect();
+    // Share groups delete whole topics.
+    let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
+    let by_topic = match group.group_type {
+        _ if partitions.is_empty() => return,
+        GroupType::Share => client
+            .delete_share_offsets(id, &Vec::from_iter(topics))
+            .await
+            .map(|all| all.into_iter().collect_map()),
+        _ => match client.delete_group_offsets(id, &partitions).await {
+            Ok(results) => return sent.record(results, target),
+            Err(error) => Err(error),
+        },
+    };
+    for partition in partitions {
+        if let Some(error) =
+            by_topic.as_ref().map_or_else(Some, |results| results.get(&*partition.topic)?.as_ref().err())
+        {
+            sent.fail(target(partition.clone()), partition.to_string(), error);
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! Table from each kind of step to its requests.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU32;
+
+use kr_client::admin::{CredentialChange, NewPartitions, QuotaEdits, QuotaEntity};
+use kr_client::{Client, Error};
+use kr_collections::CollectMap as _;
+use kr_wire::ids::Offset;
+
+use super::moves::PlanExecution;
+use super::{SendOptions, Sent, Target, offsets};
+use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token};
+use crate::config::edit::by_target;
+use crate::credentials::new_credential;
+use crate::error::OpsError;
+use crate::observer::Observer;
+use crate::reassign::plan_cluster::describe_cluster;
+use crate::reassign::requested::to_factors;
+
+/// Sends one step, and adds the answers.
+pub async fn send(
+    client: &Client,
+    change: &Change,
+    options: &SendOptions,
+    sent: &mut Sent,
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    match change {
+        Change::CreateTopics(_)
+        | Change::AddPartitions(_)
+        | Change::SetConfigs(..)
+        | Change::SetQuotas(_)
+        | Change::SetFeatures(..) => send_or_validate(client, change, false, sent).await?,
+        Change::TrimPartitions(trims) => {
+            let starts = trims.iter().map(|trim| (trim.partition.clone(), Some(Offset(trim.new_start))));
+            sent.starts = sent
+                .values(client.delete_records(&starts.collect_map()).await, Target::Partition)
+                .into_iter()
+                .collect_map();
+        }
+        Change::DeleteTopics(topics) => {
+            let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
+            sent.record(client.delete_topics(&names).await?, Target::Topic);
+        }
+        Change::MoveReplicas(step) => {
+            move_replicas(PlanExecution { client, step, environment: &options.moves }, sent, observer).await?
+        }
+        Change::CancelMoves(under_way) => {
+            let wanted = under_way.keys().map(|name| (name.clone(), None)).collect_map();
+            sent.record(client.alter_reassignments(&wanted).await?, Target::Partition);
+        }
+        Change::MoveDirectories(moves) => move_directories(client, moves, sent).await,
+        Change::ElectLeaders(_, partitions) if partitions.is_empty() => {}
+        Change::ElectLeaders(election, partitions) => sent.record(
+            client.elect_leaders(*election, Some(&partitions.iter().cloned().collect())).await?,
+            Target::Partition,
+        ),
+        Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => {}
+        Change::AddAcls(acls) => sent.record(client.create_acls(acls).await?, Target::Acl),
+        Change::RemoveAcls(acls) => sent.record(client.delete_acls(acls).await?, Target::Acl),
+        Change::SetCredentials(new) => {
+            sent.record(client.alter_users(&credentials(new, options)?).await?, Target::User)
+        }
+        Change::DeleteCredentials(old) => {
+            let changes: Vec<_> = old
+                .iter()
+                .map(|(user, mechanism)| (user.clone(), CredentialChange::Delete(*mechanism)))
+                .collect();
+            sent.record(client.alter_users(&changes).await?, Target::User);
+        }
+        Change::CreateToken { owner, renewers, lifetime_ms } => {
+            sent.token = Some(client.create_token(owner.as_ref(), renewers, *lifetime_ms).await?)
+        }
+        Change::RenewTokens(all, ms) => {
+            tokens(all, async |hmac| client.renew_token(&hmac.into(), *ms).await, sent).await
+        }
+        Change::ExpireTokens(all, ms) => {
+            tokens(all, async |hmac| client.expire_token(&hmac.into(), *ms).await, sent).await
+        }
+        Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
+            offsets::send(client, groups, sent, observer).await
+        }
+        _ => send_to_members(client, change, sent).await?,
+    }
+    Ok(())
+}
+
+/// Sends the steps about groups, transactions and nodes.
+async fn send_to_members(client: &Client, change: &Change, sent: &mut Sent) -> Result<(), OpsError> {
+    match change {
+        Change::DeleteGroups(groups) => {
+            let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
+            sent.record(client.delete_groups(&ids).await, Target::Group);
+        }
+        Change::RemoveMembers { group, members, reason, .. } => {
+            let names: Vec<_> = members.iter().map(|member| member.name.clone()).collect();
+            sent.record(client.remove_members(group, &names, reason).await?, |name| {
+                Target::Named(name.to_string())
+            });
+        }
+        Change::AbortTransactions(transactions) => {
+            for open in transactions {
+                let result = client.abort_transaction(&open.topic_partition, &open.producer).await;
+                sent.record([(open.topic_partition.clone(), result)], |at| {
+                    Target::Transaction(at, open.producer.id)
+                });
+            }
+        }
+        Change::FenceProducer { transactional_id: id, .. } => {
+            sent.record([(id.clone(), client.terminate_transaction(id).await)], Target::Named)
+        }
+        Change::AddVoter { id, directory, endpoints, .. } => {
+            client.add_voter(*id, *directory, endpoints).await?
+        }
+        Change::RemoveVoter { id, directory, .. } => client.remove_voter(*id, *directory).await?,
+        Change::UnregisterBroker(id) => {
+            sent.record([(*id, client.unregister_broker(*id).await)], Target::Node)
+        }
+        Change::UnregisterController(id) => {
+            sent.record([(*id, client.unregister_controller(*id).await)], Target::Node)
+        }
+        _ => return Err(OpsError::internal("records and schemas have their own senders")),
+    }
+    Ok(())
+}
+
+/// Sends a step that the cluster can also check without making it. Does nothing for the others.
+pub async fn send_or_validate(
+    client: &Client,
+    change: &Change,
+    validate_only: bool,
+    sent: &mut Sent,
+) -> Result<(), Error> {
+    match change {
+        Change::CreateTopics(topics) => {
+            let created = sent.values(client.create_topics(topics, validate_only).await?, Target::Topic);
+            sent.topics.extend(created);
+        }
+        Change::AddPartitions(increases) => {
+            let new = increases.iter().map(|more| NewPartitions {
+                name: more.topic.clone(),
+                count: i32::try_from(more.after).unwrap_or(i32::MAX),
+                assignments: more.assignments.clone(),
+            });
+            let mut results = client.add_partitions(&new.collect::<Vec<_>>(), validate_only).await?;
+            // Before the moves, only a denial is certain.
+            let is_early = validate_only && increases.iter().any(|more| more.follows_moves);
+            results.retain(|(_, result)| {
+                !is_early || result.as_ref().is_err_and(|error| error.required_right().is_some())
+            });
+            sent.record(results, Target::Topic);
+        }
+        Change::SetConfigs(changes, name) => {
+            let edits = by_target(changes.iter().map(|change| (change.target.clone(), change.edit.clone())));
+            for (target, result) in client.alter_configs(&edits, validate_only).await? {
+                sent.record([(name(&target), result)], |_| Target::Configs(target.clone()));
+            }
+        }
+        Change::SetQuotas(quotas) => {
+            let mut edits: BTreeMap<QuotaEntity, QuotaEdits> = BTreeMap::new();
+            for quota in quotas {
+                edits
+                    .entry(QuotaEntity(quota.entity.clone()))
+                    .or_default()
+                    .insert(quota.key.clone(), quota.after);
+            }
+            sent.record(client.alter_quotas(&Vec::from_iter(edits), validate_only).await?, Target::Quota);
+        }
+        Change::SetFeatures(direction, levels) => {
+            let updates: Vec<_> =
+                levels.iter().map(|level| (level.name.clone(), level.after, *direction)).collect();
+            client.update_features(&updates, validate_only).await?;
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Adds the moves of the partitions that an earlier step has created ([`ReplicaMoves::grown`]).
+pub async fn with_new_partitions<'a>(
+    client: &Client,
+    change: &'a Change,
+    observer: &mut dyn Observer,
+) -> Result<Cow<'a, Change>, OpsError> {
+    match change {
+        Change::MoveReplicas(step) if !step.grown.is_empty() => {
+            let factors = step.grown.iter().map(|(topic, (_, factor))| (topic.clone(), *factor));
+            let mut new = to_factors(factors, &describe_cluster(client, observer).await?)?;
+            new.retain(|one| one.partition.partition.0 >= step.grown[&*one.partition.topic].0);
+            Ok(Cow::Owned(Change::MoveReplicas(ReplicaMoves {
+                moves: [step.moves.clone(), new].concat(),
+                ..step.clone()
+            })))
+        }
+        _ => Ok(Cow::Borrowed(change)),
+    }
+}
+
+async fn move_replicas(
+    execution: PlanExecution<'_>,
+    sent: &mut Sent,
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    let report = execution.carry_out(observer).await?;
+    let done: BTreeSet<_> = report.items.iter().map(|one| &one.partition).collect();
+    let left = execution.step.moves.iter().filter(|one| !done.contains(&one.partition));
+    let left: BTreeMap<_, _> =
+        left.map(|one| (one.partition.to_string(), Target::Partition(one.partition.clone()))).collect_map();
+    for failure in report.failures {
+        sent.failures.push((
+            left.get(&failure.target).cloned().unwrap_or(Target::Named(failure.target.clone())),
+            failure,
+        ));
+    }
+    sent.failed.extend(left.into_values().map(|target| (target, false)));
+    Ok(())
+}
+
+async fn move_directories(client: &Client, moves: &[DirectoryMove], sent: &mut Sent) {
+    for broker in moves.iter().map(|one| one.broker).collect::<BTreeSet<_>>() {
+        let wanted = moves
+            .iter()
+            .filter(|one| one.broker == broker)
+            .map(|one| (one.partition.clone(), one.to.clone()));
+        match client.move_replicas(broker, &wanted.collect_map()).await {
+            Ok(results) => {
+                for (name, result) in results {
+                    sent.record([(format!("{name} on broker {broker}"), result)], |_| {
+                        Target::Replica(name.clone(), broker)
+                    });
+                }
+            }
+            Err(error) => sent.fail(Target::Node(broker), format!("broker {broker}"), &error),
+        }
+    }
+}
+
+fn credentials(
+    new: &[NewCredential],
+    options: &SendOptions,
+) -> Result<Vec<(String, CredentialChange)>, OpsError> {
+    let change = |new: &NewCredential| {
+        let password = match &new.password {
+            Password::Known(password) => password,
+            Password::Deferred(_) => options.passwords.get(&new.user)?,
+        };
+        Some((
+            new.user.clone(),
+            new_credential(new.mechanism, password.expose(), NonZeroU32::new(new.iterations)?)?,
+        ))
+    };
+    let failed = |user: &str| OpsError::failed(format!("cannot change user \"{user}\": it has no password"));
+    new.iter().map(|new| change(new).ok_or_else(|| failed(&new.user))).collect()
+}
+
+async fn tokens(all: &[Token], request: impl AsyncFn(Vec<u8>) -> Result<i64, Error>, sent: &mut Sent) {
+    for Token { id, hmac } in all {
+        let changed =
+            sent.values([(id.clone().unwrap_or_default(), request(hmac.clone()).await)], Target::Named);
+        sent.expiries_ms.extend(changed.into_iter().map(|(_, expires_ms)| (id.clone(), expires_ms)));
+    }
+}

@@ -1,0 +1,128 @@
+//! Answers of a cluster to changes, or to their dry run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{Acl, ConfigTarget, CreatedTopic, DelegationToken, QuotaEntity, TopicPartition};
+use kr_client::undo::UndoData;
+use kr_client::{Error, ErrorCode};
+use kr_wire::ids::{NodeId, Offset};
+
+use crate::report::Failure;
+
+/// Object of a change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Target {
+    /// Topic.
+    Topic(String),
+    /// Partition.
+    Partition(TopicPartition),
+    /// Broker or controller.
+    Node(NodeId),
+    /// Replica on a broker.
+    Replica(TopicPartition, NodeId),
+    /// Configs of a resource.
+    Configs(ConfigTarget),
+    /// ACL.
+    Acl(Acl),
+    /// Credentials of a user.
+    User(String),
+    /// Quotas of an entity.
+    Quota(QuotaEntity),
+    /// Group.
+    Group(String),
+    /// Committed offset of a group.
+    Offset(String, TopicPartition),
+    /// Open transaction of a producer id.
+    Transaction(TopicPartition, i64),
+    /// Member, token, transactional id or subject.
+    Named(String),
+}
+
+/// Result of sending changes.
+#[derive(Debug, Default)]
+pub struct Sent {
+    /// Number of steps that were sent, including one with failures.
+    pub steps: usize,
+    /// Failures with their objects.
+    pub failures: Vec<(Target, Failure)>,
+    /// Data that undoes the changes, if all of them have such data.
+    pub undo: Option<UndoData>,
+    /// Topics that were created.
+    pub topics: BTreeMap<String, CreatedTopic>,
+    /// New log start offsets.
+    pub starts: BTreeMap<TopicPartition, Offset>,
+    /// Delegation token that was created.
+    pub token: Option<DelegationToken>,
+    /// New expiry times of tokens by their ids, in milliseconds since 1970.
+    pub expiries_ms: BTreeMap<Option<String>, i64>,
+    /// Offsets that were read back, each with true if it has the new value.
+    pub verified: BTreeMap<Target, bool>,
+    /// Objects that failed, each with true if it is certainly unchanged.
+    pub(super) failed: BTreeMap<Target, bool>,
+}
+
+impl Sent {
+    /// Returns true if neither an object nor one that contains it has failed.
+    pub fn is_made(&self, target: &Target) -> bool {
+        !self.failed.contains_key(target)
+            && match target {
+                Target::Partition(partition) => self.is_made(&Target::Topic(partition.topic.to_string())),
+                Target::Replica(_, broker) => self.is_made(&Target::Node(*broker)),
+                Target::Offset(group, at) => {
+                    self.is_made(&Target::Group(group.clone()))
+                        && self.is_made(&Target::Partition(at.clone()))
+                }
+                _ => true,
+            }
+    }
+
+    /// Returns false if an object is certainly unchanged.
+    pub(super) fn may_be_made(&self, target: &Target) -> bool {
+        self.failed.get(target) != Some(&true)
+    }
+
+    /// Removes the failures with an error that the caller accepts, and returns their objects.
+    pub fn accept(&mut self, code: ErrorCode) -> BTreeSet<Target> {
+        self.failures
+            .extract_if(.., |(_, failure)| failure.code == Some(code.0))
+            .map(|(target, _)| target)
+            .collect()
+    }
+
+    /// Records that an object with this name has failed.
+    pub(super) fn fail(&mut self, target: Target, name: String, error: &Error) {
+        // A user has a request for each mechanism, so it may have changed despite an error.
+        let is_unchanged =
+            error.code().is_some() && !error.may_have_been_done() && !matches!(target, Target::User(_));
+        self.failed.insert(target.clone(), is_unchanged);
+        self.failures.push((target, Failure::of(name, error)));
+    }
+
+    /// Records the failures among results, and returns the others.
+    pub(super) fn values<K: ToString, T>(
+        &mut self,
+        results: impl IntoIterator<Item = (K, Result<T, Error>)>,
+        target: impl Fn(K) -> Target,
+    ) -> Vec<(K, T)> {
+        let mut values = Vec::new();
+        for (key, result) in results {
+            match result {
+                Ok(value) => values.push((key, value)),
+                Err(error) => {
+                    let name = key.to_string();
+                    self.fail(target(key), name, &error);
+                }
+            }
+        }
+        values
+    }
+
+    /// Records the failures among results.
+    pub(super) fn record<K: ToString>(
+        &mut self,
+        results: impl IntoIterator<Item = (K, Result<(), Error>)>,
+        target: impl Fn(K) -> Target,
+    ) {
+        self.values(results, target);
+    }
+}

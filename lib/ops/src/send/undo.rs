@@ -1,0 +1,178 @@
+//! Derives the data that undoes a step, from the step itself.
+
+use std::collections::BTreeMap;
+
+use kr_client::Client;
+use kr_client::admin::{
+    Acl, CommittedOffset, ConfigTarget, Election, GroupType, QuotaEntity, TopicPartition,
+};
+use kr_client::undo::{AclEntry, ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_collections::CollectMap as _;
+use kr_kafka::scram::ScramMechanism;
+
+use super::{Sent, Target};
+use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential};
+use crate::config::key_change::KeyChange;
+use crate::reassign::ids;
+use crate::reassign::plan::Move;
+use crate::topic::deletion::definitions;
+
+/// Function that returns true for the objects that a step has changed.
+type IsChanged<'a> = &'a dyn Fn(&Target) -> bool;
+
+/// Reads the definitions of the topics that a step deletes.
+pub async fn deleted_topics(client: &Client, change: &Change) -> Vec<TopicBefore> {
+    let Change::DeleteTopics(topics) = change else { return Vec::new() };
+    definitions(client, &topics.iter().map(|(topic, _)| topic.clone()).collect::<Vec<_>>())
+        .await
+        .unwrap_or_default()
+}
+
+/// Returns the parts that undo a step, or `None` if the journal has no form for it.
+pub fn of(
+    change: &Change,
+    sent: &Sent,
+    deleted: &[TopicBefore],
+    is_changed: IsChanged<'_>,
+) -> Option<Vec<UndoData>> {
+    let has_topic = |name: &String| is_changed(&Target::Topic(name.clone()));
+    let entries = |acls: &[Acl]| {
+        acls.iter().filter(|acl| is_changed(&Target::Acl(Acl::clone(acl)))).map(AclEntry::from).collect()
+    };
+    Some(vec![match change {
+        Change::CreateTopics(topics) => {
+            let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
+            let names = topics.iter().map(|topic| topic.name.clone()).filter(has_topic);
+            UndoData::DeleteTopics { topics: names.map(|name| (name.clone(), id(&name))).collect_map() }
+        }
+        Change::DeleteTopics(_) => UndoData::CreateTopics {
+            topics: deleted.iter().filter(|topic| has_topic(&topic.name)).cloned().collect(),
+        },
+        Change::AddPartitions(increases) => {
+            let partitions = increases.iter().map(|more| (more.topic.clone(), more.before)).collect_map();
+            UndoData::Irreversible { partitions, secrets: Vec::new() }
+        }
+        Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),
+        Change::MoveReplicas(step) => {
+            of_moves(step.moves.iter().filter(|one| is_changed(&Target::Partition(one.partition.clone()))))
+        }
+        // The undo of the moves before it elects the previous leaders.
+        Change::ElectLeaders(Election::Preferred, _) => return Some(Vec::new()),
+        Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => return Some(Vec::new()),
+        Change::AddAcls(acls) => UndoData::Acls { added: entries(acls), removed: Vec::new() },
+        Change::RemoveAcls(acls) => UndoData::Acls { added: Vec::new(), removed: entries(acls) },
+        Change::SetCredentials(new) => return Some(of_credentials(new, is_changed)),
+        Change::DeleteCredentials(old) => {
+            lost(old.iter().map(|(user, mechanism)| password(user, *mechanism)).collect())?
+        }
+        Change::SetQuotas(quotas) => {
+            let changed =
+                quotas.iter().filter(|quota| is_changed(&Target::Quota(QuotaEntity(quota.entity.clone()))));
+            UndoData::Quotas { quotas: changed.cloned().collect() }
+        }
+        Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
+            combined(groups.iter().map(|group| of_offsets(group, is_changed)))?
+        }
+        Change::DeleteGroups(groups) => {
+            combined(groups.iter().filter_map(|group| of_group(group, is_changed)))?
+        }
+        _ => return None,
+    }])
+}
+
+fn combined(groups: impl Iterator<Item = UndoData>) -> Option<UndoData> {
+    groups.filter(|undo| !undo.is_empty()).reduce(UndoData::and)
+}
+
+/// Returns the part for secrets, which cannot be restored because they cannot be read.
+fn lost(secrets: Vec<String>) -> Option<UndoData> {
+    (!secrets.is_empty()).then(|| UndoData::Irreversible { partitions: BTreeMap::new(), secrets })
+}
+
+fn password(user: &str, mechanism: ScramMechanism) -> String {
+    format!("the {} password of user \"{user}\"", mechanism.name())
+}
+
+fn of_credentials(new: &[NewCredential], is_changed: IsChanged<'_>) -> Vec<UndoData> {
+    let changed = new.iter().filter(|new| is_changed(&Target::User(new.user.clone())));
+    let (replaced, created): (Vec<_>, Vec<_>) = changed.partition(|new| new.replaces);
+    let credentials = created.iter().map(|new| (new.user.clone(), new.mechanism.to_wire())).collect();
+    let secrets = replaced.iter().map(|new| password(&new.user, new.mechanism)).collect();
+    [UndoData::DeleteCredentials { credentials }].into_iter().chain(lost(secrets)).collect()
+}
+
+fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData> {
+    let (mut resources, mut secrets) = (BTreeMap::<&ConfigTarget, ConfigsBefore>::new(), Vec::new());
+    for change in changes
+        .iter()
+        .filter(|change| !change.is_idle() && is_changed(&Target::Configs(change.target.clone())))
+    {
+        if change.is_sensitive {
+            secrets.push(format!("{} of {}", change.key, change.target));
+            continue;
+        }
+        let resource = resources.entry(&change.target).or_insert_with(|| {
+            let (resource_type, name) = change.target.resource();
+            ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
+        });
+        resource.before.insert(change.key.clone(), change.own_before.clone());
+        resource.after.insert(change.key.clone(), change.own_after.clone());
+    }
+    [UndoData::Configs { resources: resources.into_values().collect() }]
+        .into_iter()
+        .chain(lost(secrets))
+        .collect()
+}
+
+/// Returns the data to restore the previous replicas.
+pub fn of_moves<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
+    let partition = |change: &Move| ReplicasBefore {
+        topic: change.partition.topic.to_string(),
+        partition: change.partition.partition.0,
+        before: ids(&change.from),
+        after: ids(&change.to),
+    };
+    UndoData::Assignment { partitions: moves.into_iter().map(partition).collect() }
+}
+
+/// Returns the data to restore the offsets of a group. The journal has no form for the start offsets of share groups.
+pub fn of_offsets(
+    GroupOffsets { group, group_type, offsets, .. }: &GroupOffsets,
+    is_changed: IsChanged<'_>,
+) -> UndoData {
+    let changed = offsets.iter().filter(|edit| {
+        *group_type != GroupType::Share && is_changed(&Target::Offset(group.clone(), edit.partition.clone()))
+    });
+    let offsets = changed.map(|edit| {
+        offset_before(&edit.partition, edit.before.as_ref(), edit.after.as_ref().map(|new| new.offset.0))
+    });
+    UndoData::GroupOffsets { group: group.clone(), offsets: offsets.collect() }
+}
+
+fn of_group(
+    DeletedGroup { group, group_type, offsets, .. }: &DeletedGroup,
+    is_changed: IsChanged<'_>,
+) -> Option<UndoData> {
+    let offsets = offsets
+        .iter()
+        .map(|(partition, committed)| offset_before(partition, Some(committed), None))
+        .collect();
+    (*group_type != GroupType::Share && is_changed(&Target::Group(group.clone())))
+        .then(|| UndoData::GroupOffsets { group: group.clone(), offsets })
+}
+
+/// Returns the undo data of a partition whose committed offset was `before` and is now `after`.
+fn offset_before(
+    topic_partition: &TopicPartition,
+    before: Option<&CommittedOffset>,
+    after: Option<i64>,
+) -> OffsetBefore {
+    OffsetBefore {
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
+        before: before.map(|before| before.offset.0),
+        leader_epoch: before.and_then(|before| before.leader_epoch).map(|epoch| epoch.0),
+        metadata: before.map(|before| before.metadata.clone()),
+        after,
+    }
+}
