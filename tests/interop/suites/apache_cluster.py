@@ -58,9 +58,9 @@ share.coordinator.state.topic.min.isr={in_sync}
 
 class ApacheCluster:
     """Brokers of one version; `mode` is kraft or zookeeper, `secure` adds a listener with TLS and SCRAM, and `settings` are
-    broker properties."""
+    broker properties. `voters` are the nodes that are also controllers, by default all; `dynamic` lets them change."""
 
-    def __init__(self, name, version, mode="kraft", secure=False, nodes=NODES, settings=None):
+    def __init__(self, name, version, mode="kraft", secure=False, nodes=NODES, settings=None, voters=None, dynamic=False):
         self.name, self.version, self.mode, self.secure = name, version, mode, secure
         self.home = pathlib.Path(tempfile.mkdtemp(prefix=f"kr-{name}-"))
         self.tools = KafkaTools(version, self.home)
@@ -72,13 +72,14 @@ class ApacheCluster:
         self._began = {}
         self.env = {key: value for key, value in os.environ.items() if not key.startswith(("KR_", "KAFKA_", "XDG_"))}
         self.env |= {"HOME": str(self.home), "NO_COLOR": "1"}
-        ports = free_ports(10)
-        self._ports = {node: ports[at : at + 3] for at, node in zip((0, 3, 6), nodes)}
-        self._zookeeper = ports[9]
-        self._replicas = {"replicas": len(nodes), "in_sync": min(2, len(nodes))}
+        self._zookeeper, *ports = free_ports(1 + 3 * len(nodes))
+        self._ports = {node: ports[3 * at : 3 * at + 3] for at, node in enumerate(nodes)}
+        self._voters = {node: f"{node}@localhost:{self._ports[node][2]}" for node in voters or nodes}
+        self._dynamic = dynamic
+        self._replicas = {"replicas": min(3, len(nodes)), "in_sync": min(2, len(nodes))}
         self.bootstrap = ",".join(f"localhost:{self._ports[node][0]}" for node in nodes)
         self.secured = ",".join(f"localhost:{self._ports[node][1]}" for node in nodes)
-        self.controllers = ",".join(f"localhost:{self._ports[node][2]}" for node in nodes)
+        self.controllers = ",".join(f"localhost:{self._ports[node][2]}" for node in self._voters)
 
     def __enter__(self):
         try:
@@ -104,8 +105,9 @@ class ApacheCluster:
             until("ZooKeeper listens", lambda: self._has_logged("zookeeper", r"binding to port"), 60)
         files = {node: self._broker_properties(node) for node in self._ports}
         if self.mode == "kraft":
+            first = ",".join(f"{voter}:Directory{node:012}A" for node, voter in self._voters.items())
             for node in self._ports:
-                self._format(files[node])
+                self._format(files[node], *(["--initial-controllers", first] if self._dynamic else []))
         for node in self._ports:
             self._start(node, "kafka.Kafka", files[node])
         for node in self._ports:
@@ -157,6 +159,14 @@ class ApacheCluster:
         """Restarts a stopped node."""
         self._start(node, "kafka.Kafka", self.home / f"node-{node}" / "server.properties")
 
+    def replace_disks(self, node):
+        """Restarts a node of a dynamic quorum with empty disks."""
+        self.kill(node)
+        for directory in (self.home / f"node-{node}").glob("data-*"):
+            shutil.rmtree(directory)
+        self._format(self.home / f"node-{node}" / "server.properties", "--no-initial-controllers")
+        self.restart(node)
+
     def report(self):
         """Returns the end of each node's log, to diagnose a failed test."""
         logs = [f"--- {node}\n{self._log(node)[-1500:]}" for node in self.nodes]
@@ -178,8 +188,8 @@ class ApacheCluster:
         path = self.home / f"{node}.log"
         return path.read_bytes()[begin:].decode(errors="replace") if path.exists() else ""
 
-    def _format(self, properties):
-        words = ["format", "-t", self.cluster_id, "-c", properties]
+    def _format(self, properties, *options):
+        words = ["format", "-t", self.cluster_id, "-c", properties, *options]
         if self.secure:
             for user, password in (ADMIN, GUEST):
                 words += ["--add-scram", f"SCRAM-SHA-512=[name={user},password={password}]"]
@@ -196,12 +206,12 @@ class ApacheCluster:
             lines.append(tls.broker_properties(self.home))
         lines.append(f"advertised.listeners={','.join(listeners)}")
         if self.mode == "kraft":
-            listeners.append(f"CONTROLLER://localhost:{controller}")
-            voters = ",".join(f"{voter}@localhost:{self._ports[voter][2]}" for voter in self._ports)
+            listeners += [f"CONTROLLER://localhost:{controller}"] if node in self._voters else []
+            voters = f"bootstrap.servers={self.controllers}" if self._dynamic else f"voters={','.join(self._voters.values())}"
             lines += [
-                "process.roles=broker,controller",
+                "process.roles=broker,controller" if node in self._voters else "process.roles=broker",
                 f"node.id={node}",
-                f"controller.quorum.voters={voters}",
+                f"controller.quorum.{voters}",
                 "controller.listener.names=CONTROLLER",
                 "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT",
                 "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

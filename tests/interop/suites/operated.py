@@ -1,0 +1,70 @@
+"""A cluster of Apache Kafka or of `kr dev --profile real` in which brokers stop, for the suites `drills` and `prediction`."""
+
+import json
+
+import incidents
+from apache_cluster import ApacheCluster
+from cluster import Cluster
+from versions import NEWEST
+from waiting import until
+
+SETTINGS = {
+    "transaction.partition.verification.enable": "false",
+    "auto.leader.rebalance.enable": "false",
+    "offsets.topic.num.partitions": 4,
+    "group.initial.rebalance.delay.ms": 0,
+}
+BROKERS = (1, 2, 3, 4)
+
+
+def apache(dynamic=False):
+    """Returns four brokers of which the first is the only controller, or three nodes with a dynamic quorum."""
+    shape = {"dynamic": True} if dynamic else {"nodes": BROKERS, "voters": (1,)}
+    return ApacheCluster("operated", NEWEST, settings=SETTINGS, **shape)
+
+
+def dev(dynamic=False):
+    """Returns the same on `kr dev`."""
+    shape = ("--quorum", "dynamic") if dynamic else ("-n", "4", "--roles", "separate", "--controllers", "1")
+    return Cluster("operated", "--profile", "real", *(f"--set={key}={value}" for key, value in SETTINGS.items()), *shape)
+
+
+class Operated(incidents.Stage):
+    """Running cluster, with the actions that `kr` leaves to its operator."""
+
+    def document(self, *words, **options):
+        return json.loads(self.kr(*words, "-o", "json", check=False, **options).stdout)
+
+    def items(self, *words):
+        return self.document(*words)["items"]
+
+    def running(self):
+        return {broker["id"] for broker in self.items("broker", "list") if broker["fenced"] is False}
+
+    def stop(self, node, verb="stop"):
+        self.fail(verb, node)
+        if isinstance(self.cluster, ApacheCluster):
+            self.cluster.nodes[node].wait()
+        until(f"broker {node} is fenced", lambda: node not in self.running(), poll=0.3)
+
+    def start(self, *nodes):
+        for node in nodes:
+            self.cluster.restart(node) if isinstance(self.cluster, ApacheCluster) else self.dev("start", node)
+        until(f"brokers {nodes} run", lambda: self.running() >= set(nodes), 180, poll=0.5)
+
+    def replace_disks(self, node):
+        self.cluster.replace_disks(node) if isinstance(self.cluster, ApacheCluster) else self.dev("node", "replace-disk", node, "-y")
+
+    def fill(self, topic, count):
+        """Appends numbered records."""
+        numbers = range(self.written[topic], self.written[topic] + count)
+        self.kr("produce", topic, stdin=b"".join(b"%d\n" % number for number in numbers))
+        self.written[topic] += count
+
+    def check_records(self, topic, count):
+        self.test.assertEqual(list(range(count)), sorted(map(int, self.kr("consume", topic).stdout.split())))
+
+    def move_as_kafkas_tool(self, topic, partition, replicas):
+        """Starts a reassignment without any review."""
+        topics = [{"Name": topic, "Partitions": [{"PartitionIndex": partition, "Replicas": replicas}]}]
+        incidents.connect(self.brokers[0]).ask("AlterPartitionReassignments", 0, {"TimeoutMs": 30_000, "Topics": topics})
