@@ -4,6 +4,7 @@ import atexit
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import tempfile
@@ -11,6 +12,17 @@ import tempfile
 from waiting import run, until
 
 KR = os.environ["KR_BIN"]
+
+
+def is_disk_full():
+    """Returns true if the disk of the test clusters is so full that `kr` is right to report it, or about to be."""
+    disk = shutil.disk_usage(tempfile.gettempdir())
+    return disk.free < disk.total * 0.07
+
+
+def without_full_disk(alarms):
+    """Leaves out the causes or findings that are about the disk of this machine, if it is full."""
+    return [alarm for alarm in alarms if not (re.search("disk-full|is nearly full", str(alarm)) and is_disk_full())]
 
 
 class Cluster:

@@ -15,7 +15,7 @@ import urllib.request
 
 import incidents
 from apache_cluster import ApacheCluster, free_ports
-from cluster import KR, Cluster
+from cluster import KR, Cluster, is_disk_full
 from versions import NEWEST
 from waiting import Background, run, until
 
@@ -95,6 +95,11 @@ def fetch(url):
             return response.read().decode()
     except OSError:
         return ""
+
+
+def setUpModule():
+    if is_disk_full():
+        raise RuntimeError("every view would report the full disk of this machine: set TMPDIR to another disk")
 
 
 class Views:

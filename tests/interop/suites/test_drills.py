@@ -10,7 +10,7 @@ import unittest
 
 import incidents
 import operated
-from cluster import KR
+from cluster import KR, without_full_disk
 from waiting import run, until
 
 
@@ -42,7 +42,7 @@ class Drills:
         self.follow(f"plan drain {broker}", "reassign run")
 
     def end(self):
-        causes = lambda: self.at.document("doctor")["summary"]["causes"]
+        causes = lambda: without_full_disk(self.at.document("doctor")["summary"]["causes"])
         until("the cluster is healthy", lambda: causes() == [], 90, causes, poll=1)
         self.at.fill("orders", 30)
         self.at.check_records("orders", 330)
