@@ -135,16 +135,17 @@ class OnDev(Drills, unittest.TestCase):
 class OnApache(Drills, unittest.TestCase):
     cluster = staticmethod(operated.apache)
 
-    def test_cordoned_broker_gets_no_replicas_and_can_be_demoted_and_drained(self):
+    def test_cordoned_broker_gets_no_replicas_and_can_only_be_drained(self):
         at = self.begin()
         at.kr("broker", "config", "set", 4, "cordoned.log.dirs=*")
         until("no replica goes there", lambda: at.items("reassign", "plan", "rebalance")[0]["moves"] == [])
         at.kr("broker", "config", "unset", 4, "cordoned.log.dirs")
-        at.kr("broker", "config", "set", 3, "cordoned.log.dirs=*")
         at.kr("broker", "demote", 2)
         at.kr("undo", "apply", "last")
         at.kr("broker", "demote", 3)
         until("broker 3 leads nothing", lambda: at.items("partition", "list", "--leader", 3) == [])
+        at.kr("broker", "config", "set", 3, "cordoned.log.dirs=*")
+        until("reordering is refused", lambda: b"3 is cordoned" in at.kr("broker", "demote", 2, "--dry-run", check=False).stderr)
         drain = ("reassign", "plan", "drain", 3, "--out", "-")
         until("drained", lambda: at.kr("reassign", "run", "-", "--yes", stdin=at.kr(*drain).stdout, check=False).returncode == 0)
         self.end()

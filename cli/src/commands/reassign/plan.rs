@@ -229,7 +229,8 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
-    let failures = plan_cluster::without_offline(&client, &mut moves);
+    let mut failures = plan_cluster::without_offline(&client, &mut moves);
+    failures.extend(plan_cluster::without_cordoned(&plan_cluster, &mut moves));
     change::preview(context, moves.clone().into()).await?;
     if let Some(path) = &options.out {
         // An empty plan replaces the file too, so that nobody runs an earlier one by mistake.

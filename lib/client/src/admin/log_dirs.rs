@@ -1,6 +1,6 @@
 //! Log directories of brokers: their replicas, free space, and moves between them (KIP-113, KIP-827).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
@@ -49,6 +49,13 @@ pub struct LogDirReplica {
 /// Log directories of each broker, or its error.
 pub type LogDirs = BTreeMap<NodeId, Result<Vec<LogDir>, Error>>;
 
+impl LogDir {
+    /// Returns true if a broker with these directories takes no replicas.
+    pub fn are_cordoned(dirs: &[Self]) -> bool {
+        !dirs.is_empty() && dirs.iter().all(|dir| dir.is_cordoned)
+    }
+}
+
 impl Client {
     /// Returns the log directories of these brokers, all requested concurrently. `topics` limits the replicas; if
     /// absent, all are returned.
@@ -61,6 +68,17 @@ impl Client {
         let found: LogDirs = all_results(asked.collect()).await.into_iter().collect_map();
         self.note_denials("sizes and log directories", found.values());
         found
+    }
+
+    /// Returns those of the brokers that are known to have only cordoned log directories (KIP-1066).
+    pub async fn cordoned_brokers(&self, brokers: BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        /// First version of DescribeLogDirs that reports them.
+        const SINCE: i16 = 5;
+        if self.require::<DescribeLogDirsRequest>(SINCE).await.is_err() {
+            return BTreeSet::new();
+        }
+        let described = self.describe_log_dirs(&Vec::from_iter(brokers), Some(&[])).await.into_iter();
+        described.filter(|(_, dirs)| dirs.as_deref().is_ok_and(LogDir::are_cordoned)).map(|(id, _)| id).collect()
     }
 
     async fn log_dirs_of(&self, broker: NodeId, topics: Option<&[String]>) -> Result<Vec<LogDir>, Error> {

@@ -42,6 +42,16 @@ impl Reassignment {
     pub fn origin(&self) -> Vec<NodeId> {
         self.replicas.iter().copied().filter(|node| !self.adding.contains(node)).collect()
     }
+
+    /// Returns true if this reassignment must be cancelled before one to these replicas starts.
+    ///
+    /// A KRaft controller keeps the old list of added or of removed replicas if the new one is empty. It would then wait
+    /// forever for a replica that is not wanted any more, or remove one that is.
+    pub fn obstructs(&self, target: &[NodeId]) -> bool {
+        let has_all = |all: &[NodeId], some: &[NodeId]| some.iter().all(|node| all.contains(node));
+        has_all(&self.replicas, target) && !has_all(target, &self.adding)
+            || has_all(target, &self.replicas) && !self.removing.is_empty()
+    }
 }
 
 impl Client {

@@ -8,7 +8,7 @@ use kr_client::{Attempt, Client, Error, ErrorCode};
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
-use super::plan::Move;
+use super::plan::{CORDON_HINT, Move};
 use super::plan::{PlanBroker, PlanCluster, PlanPartition};
 use crate::error::{Kind, OpsError};
 use crate::observer::Observer;
@@ -116,7 +116,7 @@ async fn read_log_dirs(
             }
         };
         plan_cluster.brokers.entry(id).or_default().is_cordoned =
-            !dirs.is_empty() && dirs.iter().all(|dir| dir.is_cordoned);
+            LogDir::are_cordoned(&dirs);
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             let bytes = u64::try_from(replica.bytes).unwrap_or(0);
             let known = sizes.entry(replica.partition).or_default();
@@ -148,4 +148,16 @@ pub fn without_offline(client: &Client, moves: &mut Vec<Move>) -> Vec<Failure> {
         .hint(hint)
     };
     moves.extract_if(.., must_wait).map(failure).collect()
+}
+
+/// Takes the moves out of a plan that a cordoned broker prevents.
+pub fn without_cordoned(plan_cluster: &PlanCluster, moves: &mut Vec<Move>) -> Vec<Failure> {
+    let mut failures = Vec::new();
+    moves.retain(|one| {
+        let Some(reason) = one.cordon(|id| plan_cluster.is_cordoned(id)) else { return true };
+        let message = format!("{reason}, so it is not part of the plan");
+        failures.push(Failure::new("INVALID_REPLICA_ASSIGNMENT", one.partition.to_string(), message).hint(CORDON_HINT));
+        false
+    });
+    failures
 }

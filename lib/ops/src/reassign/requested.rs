@@ -36,10 +36,6 @@ pub fn check(
                     return Err(refused(format!("the plan puts {name} on broker {node}, which is down"))
                         .hint("start it, or create a plan without it"));
                 }
-                Some(broker) if broker.is_cordoned && !present.contains(node) => {
-                    return Err(refused(format!("the plan puts {name} on broker {node}, which is cordoned"))
-                        .hint("remove its cordoned.log.dirs, or create a new plan"));
-                }
                 Some(_) => {}
             }
         }

@@ -116,7 +116,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
             count.map_or(String::new(), |count| format!(" ({count} at present)"))
         );
         if is_harmless {
-            Warning::of_diagnosis(text)
+            Warning::predicted_as(&format!("{key}: {consequence}"), text)
         } else {
             Warning::keyed(text, format!("{key}: {consequence}"))
         }

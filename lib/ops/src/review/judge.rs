@@ -90,11 +90,11 @@ impl<'a> Judge<'a> {
         self.check_step(state, review);
         let causes = new_causes(&unchanged, &state.facts);
         review.warn(
-            causes.iter().map(|cause| Warning::of_diagnosis(format!("afterwards, {}", cause.summary()))),
+            causes.iter().map(|cause| Warning::predicted_as(&format!("{} of {}", cause.kind.name(), cause.target), format!("afterwards, {}", cause.summary()))),
         );
         for findings in new_findings(&unchanged, &state.facts, &causes).into_values() {
             review.warn(findings.iter().map(|Finding { check, symptom, .. }| {
-                Warning::of_diagnosis(format!(
+                Warning::predicted_as(&format!("{} of {}", check.id, symptom.subject), format!(
                     "afterwards, {}: {} ({}; check {})",
                     symptom.subject, check.title, symptom.evidence, check.id
                 ))

@@ -14,7 +14,7 @@ use super::verdict::{Review, Risk, Step, Warning};
 use super::{elections, judge, predict};
 use crate::change::{DirectoryMove, ReplicaMoves};
 use crate::reassign::cost::CostSummary;
-use crate::reassign::plan::{Move, cost};
+use crate::reassign::plan::{CORDON_HINT, Move, cost};
 use crate::reassign::requested::directories;
 
 /// Size of a partition that a new replica copies with one request (`replica.fetch.max.bytes`).
@@ -38,6 +38,7 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
     step.operations.extend(wanted.how.directory_throttle.map(|_| Operation::BROKER_CONFIG));
     warn(wanted, state, review);
     check_age(wanted, review);
+    check_possible(moves, state, review);
     for Move { partition: name, to, bytes, .. } in moves {
         let before = elections::erased_records(name, state);
         predict::update(&mut state.facts, name, |placement, facts| placement.reassign(to, facts));
@@ -51,6 +52,24 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
             .insert(name.clone(), throttle.is_none() && bytes.is_some_and(|bytes| bytes <= ONE_FETCH_BYTES));
     }
     step
+}
+
+/// Refuses the moves that the controller rejects, or that would give up the only replicas that are in sync.
+fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
+    let moves = || moves.iter().filter(|change| change.from != change.to);
+    if let Some(reason) = moves().find_map(|change| change.cordon(|id| state.cordoned.contains(&id))) {
+        review.refuse(reason, &[CORDON_HINT]);
+    }
+    let loses_isr = |Move { partition: name, to, .. }: &&Move| {
+        let both = predict::reassignment(&state.facts, name).zip(predict::partition(&state.facts, name));
+        both.is_some_and(|(moving, at)| moving.obstructs(to) && at.isr.iter().all(|id| moving.adding.contains(id)))
+    };
+    if let Some(Move { partition: name, .. }) = moves().find(loses_isr) {
+        review.refuse(
+            format!("the reassignment of {name} must be cancelled first, but none of its original replicas is in sync"),
+            &["wait until one of them is; see `kr reassign status`"],
+        );
+    }
 }
 
 /// Reports the partitions that have changed since their plan was written. Kafka's own plans do not tell.
@@ -76,7 +95,7 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, review: &mut 
                 &["create a new plan, or use --unsafe"],
             );
         }
-        warnings.push((name.clone(), Warning::of_diagnosis(text)));
+        warnings.push((name.clone(), Warning::predicted(text)));
     }
     review.warn_by_topic(warnings);
 }
@@ -91,7 +110,7 @@ pub fn warn_of_stalled(state: &State, review: &mut Review) {
             partition.leader.map_or("it has a leader".to_owned(), |_| format!("broker {missing} is back"));
         Some((
             name.clone(),
-            Warning::of_diagnosis(format!("the move of {name} cannot finish until {reason}")),
+            Warning::predicted(format!("the move of {name} cannot finish until {reason}")),
         ))
     };
     review.warn_by_topic(state.own_moves.keys().filter_map(stalled).collect());

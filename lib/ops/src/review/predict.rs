@@ -52,15 +52,18 @@ impl Placement {
         Some(Self { partition: partition(facts, name)?.clone(), moving: reassignment(facts, name).cloned() })
     }
 
-    /// Starts a reassignment, or replaces the one in progress.
+    /// Starts a reassignment, or replaces the one in progress. Like the sender, it cancels that one first if it must.
     pub fn reassign(&mut self, target: &[NodeId], facts: &Facts) {
+        if self.moving.as_ref().is_some_and(|moving| moving.obstructs(target)) {
+            self.cancel();
+        }
         let partition = &mut self.partition;
         let (mut adding, mut removing) =
             (without(target, &partition.replicas), without(&partition.replicas, target));
         partition.offline.extend(adding.iter().filter(|id| !is_live(facts, **id)));
         removing.sort_unstable();
         if let Some(earlier) = self.moving.as_ref().filter(|_| adding.is_empty()) {
-            adding = without(&earlier.adding, &removing);
+            adding.clone_from(&earlier.adding);
         }
         partition.replicas = [target, &removing].concat();
         let is_only_reordered = adding.is_empty() && removing.is_empty();
@@ -104,7 +107,7 @@ impl Placement {
         let can_end = |moving: &mut Reassignment| {
             let target = moving.target();
             let awaited = if moving.adding.len() < moving.removing.len() { &target } else { &moving.adding };
-            awaited.iter().all(|id| isr.contains(id)) && target.iter().any(|id| isr.contains(id))
+            awaited.iter().chain(&moving.adding).all(|id| isr.contains(id) && target.contains(id)) && target.iter().any(|id| isr.contains(id))
         };
         if let Some(moving) = self.moving.take_if(can_end) {
             self.keep(moving.target());

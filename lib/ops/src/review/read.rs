@@ -46,7 +46,7 @@ const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // This discards the gaps that the client has noted, so it comes first.
     let access = access(client, changes).await?;
-    let mut state = State { access, ..partitions(client, changes).await? };
+    let mut state = State { access, ..partitions(client, changes, None).await? };
     read_offline_partitions(client, &mut state).await;
     for change in changes {
         match change {
@@ -77,6 +77,8 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 }
             }
             Change::MoveReplicas(moves) if !moves.moves.is_empty() => {
+                let targets = moves.moves.iter().flat_map(|one| one.to.iter().copied()).collect();
+                state.cordoned.extend(optional(client, client.cordoned_brokers(targets)).await);
                 if let Some(rate) = moves.how.throttle {
                     throttle::check_rights(client, &throttle::limits(&moves.moves, rate)).await?;
                 }
@@ -129,8 +131,8 @@ fn touched(changes: &[Change]) -> Touched<'_> {
     touched
 }
 
-/// Reads the topics that the changes touch, with their reassignments and the brokers that run.
-pub(super) async fn partitions(client: &Client, changes: &[Change]) -> Result<State, Error> {
+/// Reads the topics that the changes touch, with their reassignments and the brokers that run. `keys` limits their configs.
+pub(super) async fn partitions(client: &Client, changes: &[Change], keys: Option<&'static [&'static str]>) -> Result<State, Error> {
     let (Touched { names, is_all }, mut state) = (touched(changes), State::default());
     if client.options().controllers {
         return Ok(State { hides_topics: is_all, ..state });
@@ -152,7 +154,7 @@ pub(super) async fn partitions(client: &Client, changes: &[Change]) -> Result<St
     let targets: Vec<_> = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
     let (reassignments, (topic_configs, _), caps_min_isr) = tokio::join!(
         client.reassignments_of(&topics),
-        collect::configs(client, &targets, None),
+        collect::configs(client, &targets, keys),
         caps_min_isr(client)
     );
     let view = client.view();

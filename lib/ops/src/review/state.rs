@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_wire::ids::NodeId;
 use kr_client::admin::{Acl, TopicPartition};
 use kr_client::options::Secret;
 use kr_health::Facts;
@@ -28,6 +29,8 @@ pub struct State {
     pub cluster_min_isr: Option<String>,
     /// Logs of the partitions without a leader.
     pub logs: Replicas,
+    /// Cordoned brokers among the targets of moves.
+    pub cordoned: BTreeSet<NodeId>,
     /// Reassignments that the changes start, each with true if it is known to end within moments.
     pub own_moves: BTreeMap<TopicPartition, bool>,
     /// Upper bound of the records that a new `retention.ms` no longer keeps, by topic.

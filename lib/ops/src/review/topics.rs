@@ -92,7 +92,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     review.warn(increases.first().map(|_| KEYS_MOVE.to_owned()));
     review.warn(warnings);
     review.warn(state.readers.iter().map(|reader| {
-        Warning::of_diagnosis(format!(
+        Warning::predicted(format!(
             "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
             reader.group.id
         ))

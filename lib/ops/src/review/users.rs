@@ -86,7 +86,7 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
         format!("{}: {}: {} -> {}", entity(quota), quota.key, value(quota.before), value(quota.after))
     };
     review.warn(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
-        Warning::of_diagnosis(format!(
+        Warning::predicted(format!(
             "{} of {}: {} per second is so low that clients will time out",
             quota.key,
             entity(quota),

@@ -16,6 +16,9 @@ use crate::reassign::ids;
 /// Maximum number of new consequences that the refusal of a saved plan names.
 const CONSEQUENCES_NAMED: usize = 3;
 
+/// Start of the keys of [`Warning::predicted`]. A saved plan that knows such keys also has this one.
+const PREDICTED: &str = "predicted: ";
+
 /// Risk of a change. It decides whether the user has to confirm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -96,9 +99,14 @@ impl Warning {
         Self { text, keys: Vec::new(), is_advice: true }
     }
 
-    /// Creates a warning that a saved plan need not have, because newer releases know more rules.
-    pub(super) fn of_diagnosis(text: String) -> Self {
-        Self { is_advice: false, ..Self::advice(text) }
+    /// Creates a warning that release 0.4.0 did not know, so that the plans which it saved need not have it.
+    pub(super) fn predicted(text: String) -> Self {
+        Self::predicted_as(&text.clone(), text)
+    }
+
+    /// Like [`Warning::predicted`], for a text with figures that change by themselves.
+    pub(super) fn predicted_as(key: &str, text: String) -> Self {
+        Self::keyed(text, format!("{PREDICTED}{key}"))
     }
 
     pub(super) fn keyed(text: String, key: String) -> Self {
@@ -152,7 +160,8 @@ impl Review {
 
     /// Returns an error with exit code 6 if the change has consequences besides the accepted ones.
     pub fn check_accepted(&self, accepted: &BTreeSet<String>) -> Result<(), OpsError> {
-        let is_new = |warning: &&Warning| warning.keys.iter().any(|key| !accepted.contains(key));
+        let is_compared = |key: &&String| accepted.contains(PREDICTED) || !key.starts_with(PREDICTED);
+        let is_new = |warning: &&Warning| warning.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
         let new = self.all_warnings().filter(is_new).take(CONSEQUENCES_NAMED);
         let new: Vec<&str> = new.map(|warning| warning.text.as_str()).collect();
         if new.is_empty() {
@@ -165,7 +174,7 @@ impl Review {
 
     /// Returns the identities of all harmful consequences, for a saved plan.
     pub fn consequences(&self) -> BTreeSet<String> {
-        self.all_warnings().flat_map(|warning| warning.keys.clone()).collect()
+        self.all_warnings().flat_map(|warning| warning.keys.clone()).chain([PREDICTED.to_owned()]).collect()
     }
 
     fn all_warnings(&self) -> impl Iterator<Item = &Warning> {

@@ -103,7 +103,7 @@ pub async fn until_ready(
     }
     let mut is_reported = false;
     loop {
-        let state = read::partitions(client, std::slice::from_ref(change)).await?;
+        let state = read::partitions(client, std::slice::from_ref(change), Some(&[MIN_ISR])).await?;
         let count = awaited(change, &state.facts).len();
         if count == 0 {
             return Ok(());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::Client;
+use kr_client::{Client, Error, ErrorCode};
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_client::undo::ConfigsBefore;
@@ -118,16 +118,25 @@ impl PlanExecution<'_> {
         wave: &'m [Move],
         report: &mut Report<Move>,
     ) -> Result<Vec<&'m Move>, OpsError> {
-        let request: BTreeMap<_, _> = wave
-            .iter()
-            .filter(|change| change.from != change.to)
-            .map(|change| (change.partition.clone(), Some(change.to.clone())))
-            .collect_map();
         let mut started: Vec<&Move> = wave.iter().collect();
-        if !request.is_empty() {
-            let results = self.client.alter_reassignments(&request).await?;
-            started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
-            report.failures.extend(failures(results));
+        let names: Vec<_> = wave.iter().map(|change| change.partition.clone()).collect();
+        let under_way = self.client.list_reassignments(Some(&names)).await?;
+        let is_obstructed =
+            |change: &Move| under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to));
+        for is_cancellation in [true, false] {
+            let request: BTreeMap<_, _> = started
+                .iter()
+                .filter(|change| change.from != change.to && (!is_cancellation || is_obstructed(change)))
+                .map(|change| (change.partition.clone(), (!is_cancellation).then(|| change.to.clone())))
+                .collect_map();
+            if !request.is_empty() {
+                let mut results = self.client.alter_reassignments(&request).await?;
+                // The earlier move has ended in the meantime.
+                let has_ended = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+                results.retain(|_, result| !result.as_ref().is_err_and(has_ended));
+                started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
+                report.failures.extend(failures(results));
+            }
         }
         let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
         for change in &started {
@@ -142,7 +151,7 @@ impl PlanExecution<'_> {
             for (name, result) in self.client.move_replicas(broker, &moves).await? {
                 // A replica that does not exist yet will be created in the requested directory.
                 if let Err(error) = result
-                    && error.code() != Some(kr_client::ErrorCode::REPLICA_NOT_AVAILABLE)
+                    && error.code() != Some(ErrorCode::REPLICA_NOT_AVAILABLE)
                 {
                     report.failures.push(Failure::of(format!("{name} on broker {broker}"), &error));
                     unmoved.insert(name);

@@ -162,9 +162,10 @@ fn evens_out(load: &Load, giver: NodeId, taker: NodeId, partition: &PlanPartitio
     load.of(giver) > load.of(taker).saturating_add(load.weight(partition))
 }
 
-/// Returns true if `taker` can replace `giver` without using fewer racks.
+/// Returns true if `taker` can replace `giver` without using fewer racks, and no cordoned broker stays.
 fn may_move(plan_cluster: &PlanCluster, replicas: &[NodeId], giver: NodeId, taker: NodeId) -> bool {
-    if !replicas.contains(&giver) || replicas.contains(&taker) {
+    let keeps_cordoned = || replicas.iter().any(|node| *node != giver && plan_cluster.is_cordoned(*node));
+    if !replicas.contains(&giver) || replicas.contains(&taker) || keeps_cordoned() {
         return false;
     }
     let racks = |replicas: &mut dyn Iterator<Item = NodeId>| -> usize {

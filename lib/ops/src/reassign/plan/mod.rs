@@ -88,7 +88,16 @@ pub struct Move {
     pub bytes: Option<u64>,
 }
 
+/// Advice for a move that a cordoned broker prevents.
+pub const CORDON_HINT: &str = "drain that broker with `kr reassign plan drain`, or unset its cordoned.log.dirs during this change";
+
 impl Move {
+    /// Returns the reason why a cordoned broker prevents the move. Kafka rejects it even if that replica exists already.
+    pub fn cordon(&self, is_cordoned: impl Fn(NodeId) -> bool) -> Option<String> {
+        let id = self.to.iter().find(|id| is_cordoned(**id))?;
+        Some(format!("Kafka rejects the new replica list of {}, because broker {id} is cordoned", self.partition))
+    }
+
     /// Returns the brokers that receive a replica.
     pub fn adding(&self) -> impl Iterator<Item = NodeId> {
         self.to.iter().copied().filter(|node| !self.from.contains(node))
@@ -157,7 +166,11 @@ impl PlanCluster {
 
     /// Returns the brokers that take new replicas.
     fn receivers(&self) -> BTreeSet<NodeId> {
-        self.usable().into_iter().filter(|id| !self.brokers[id].is_cordoned).collect()
+        self.usable().into_iter().filter(|id| !self.is_cordoned(*id)).collect()
+    }
+
+    pub(super) fn is_cordoned(&self, node: NodeId) -> bool {
+        self.brokers.get(&node).is_some_and(|broker| broker.is_cordoned)
     }
 
     fn rack(&self, node: NodeId) -> Option<&str> {

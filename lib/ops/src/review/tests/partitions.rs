@@ -373,5 +373,42 @@ fn partitions_are_grouped_by_topic_and_internal_topics_come_last() {
         warnings(&review)[0].starts_with("t-0 ")
             && warnings(&review)[1].ends_with("(and 49 more partitions of this topic)")
     );
-    assert_eq!(review.consequences().len(), 51);
+    assert_eq!(review.consequences().iter().filter(|key| !key.starts_with("predicted")).count(), 51);
+}
+
+#[test]
+fn saved_plan_is_refused_if_its_move_can_no_longer_finish() {
+    let mut state = cluster(&[1, 2], &[1, 2], 1);
+    let review = |state: &State| of(state, [moved(&[1, 2], &[1, 2, 4], 1)]);
+    let accepted = review(&state).consequences();
+    assert!(review(&state).check_accepted(&accepted).is_ok());
+    predict::remove_broker(&mut state.facts, NodeId(4));
+    assert!(review(&state).check_accepted(&accepted).is_err());
+    assert!(review(&state).check_accepted(&[].into()).is_ok(), "a plan of 0.4.0 has no such keys");
+}
+
+#[test]
+fn cordoned_broker_can_only_be_left() {
+    let state = State { cordoned: [NodeId(2)].into(), ..cluster(&[1, 2], &[1, 2], 1) };
+    for (to, is_refused) in [(&[2, 1], true), (&[3, 2], true), (&[1, 4], false)] {
+        assert_eq!(of(&state, [moved(&[1, 2], to, 1)]).check().is_err(), is_refused, "{to:?}");
+    }
+}
+
+#[test]
+fn running_move_is_cancelled_only_if_kafka_would_keep_a_wrong_list() {
+    let state = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 3]);
+    let running = predict::reassignment(&state.facts, &partition()).unwrap();
+    for (to, obstructs) in [(&[1, 2][..], true), (&[1, 2, 3], true), (&[3, 1], false), (&[2, 3], false), (&[1, 4], false)] {
+        assert_eq!(running.obstructs(&nodes(to)), obstructs, "{to:?}");
+    }
+}
+
+#[test]
+fn move_is_not_replaced_while_only_its_new_replicas_are_in_sync() {
+    let mut state = moving(cluster(&[1, 2], &[1, 2], 1), &[3, 4]);
+    for (isr, is_refused) in [(&[1, 3][..], false), (&[3], true)] {
+        predict::update(&mut state.facts, &partition(), |at, _| at.partition.isr = nodes(isr));
+        assert_eq!(of(&state, [moved(&[3, 4], &[1, 3], 1)]).check().is_err(), is_refused, "{isr:?}");
+    }
 }
