@@ -1,7 +1,7 @@
 //! `kr controller unregister`: removes the registration of a controller that will not return (Kafka 4.4).
 //!
 //! Such registrations block feature upgrades, because the cluster waits until these controllers support the new level.
-//! Members of the quorum are rejected: a voter must be removed first, and an observer would register again.
+//! Members of the quorum are rejected: a voter must be removed first, and a running observer would register again.
 
 use kr_client::admin::{Node, Nodes};
 use kr_wire::ids::NodeId;
@@ -66,7 +66,8 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
 /// Returns whether the controller is registered, or an error if it must not be removed.
 fn check_registration(nodes: &Nodes, id: NodeId) -> Result<Option<bool>, CliError> {
     let node: Option<&Node> = nodes.nodes.iter().find(|node| node.id == id);
-    if let Some(part) = node.and_then(|node| node.quorum) {
+    let has_stopped = nodes.quorum.as_ref().is_some_and(|quorum| quorum.is_stopped_observer(id));
+    if let Some(part) = node.and_then(|node| node.quorum).filter(|_| !has_stopped) {
         let message =
             format!("did not unregister controller {id}: it is part of the quorum ({})", part.name());
         return Err(CliError::new(Kind::Refused, message)

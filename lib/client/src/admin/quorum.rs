@@ -33,6 +33,17 @@ pub struct QuorumStatus {
     pub nodes: Vec<QuorumNode>,
 }
 
+impl QuorumStatus {
+    /// Returns true if a node is listed only as an observer that has stopped fetching. The leader lists it for five minutes.
+    pub fn is_stopped_observer(&self, id: NodeId) -> bool {
+        /// Several times the default of `controller.quorum.fetch.timeout.ms`.
+        const SILENCE_MS: i64 = 10_000;
+        let now = self.voters.iter().filter_map(|voter| voter.last_fetch_ms).max();
+        let last = self.observers.iter().filter(|it| it.id == id).filter_map(|it| it.last_fetch_ms).max();
+        self.voters.iter().all(|voter| voter.id != id) && now.zip(last).is_some_and(|(now, last)| now - last > SILENCE_MS)
+    }
+}
+
 /// Replica of the metadata log.
 #[derive(Clone, Debug)]
 pub struct QuorumReplica {
@@ -132,4 +143,17 @@ fn node(node: &describe_quorum_response::Node) -> QuorumNode {
         (listener.name.as_str().to_owned(), address)
     };
     QuorumNode { id: NodeId(node.node_id.0), listeners: node.listeners.iter().map(listener).collect() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_silent_observer_has_stopped() {
+        let fetched = |(id, ms): (i32, i64)| ReplicaState::default().with_replica_id(id.into()).with_last_fetch_timestamp(ms);
+        let [voters, observers] = [[(1, 60_000), (2, 0)], [(3, 59_000), (4, 30_000)]].map(|all| replicas(&all.map(fetched)));
+        let quorum = QuorumStatus { leader: None, leader_epoch: None, high_watermark: None, voters, observers, nodes: Vec::new() };
+        assert_eq!([2, 3, 4, 5].map(|id| quorum.is_stopped_observer(NodeId(id))), [false, false, true, false]);
+    }
 }
