@@ -316,6 +316,7 @@ fn scram_in_a_jaas_file_is_ready_only_when_the_file_was_read() {
     );
     let ran = team.run(PREPARE);
     assert!(ran.code == 3 && ran.stdout.contains("S12    blocker"), "{}", ran.page());
+    assert!(!ran.stdout.contains("principal is unknown"), "one fact is one row: {}", ran.page());
     for user in ["one", "two"] {
         team.append(
             user,
@@ -435,4 +436,10 @@ fn kubernetes_resource_gets_the_way_to_a_check() {
     let team = Team::new();
     team.append("kafka.yaml", "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\n");
     assert!(team.run("check --properties kafka.yaml").stderr.contains("leave out --properties"));
+}
+
+#[test]
+fn missing_upgrade_is_one_blocker() {
+    let page = Team::new().run(&format!("{PREPARE} --release 3.7.1")).stdout;
+    assert!(page.contains("V02    blocker") && !page.contains("B21") && !page.contains("V05"), "{page}");
 }

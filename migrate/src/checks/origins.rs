@@ -1,14 +1,31 @@
-//! Makes findings about generated files name the input files, which are the ones that the operator edits.
+//! Reports each fact once, and makes findings about generated files name the input files, which the operator edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::finding::Severity;
+
 use super::drift::PHASES_DIFFER;
-use super::{Finding, Verdict, Waiver};
+use super::{Finding, MISSING_LOGIN, Verdict, Waiver};
+use crate::config::principal::NO_LOGIN;
 
 /// Checks whose findings are solved in the generated files, or by an option.
 const OF_GENERATED_FILES: [&str; 3] = [PHASES_DIFFER, "O13", "O14"];
 
 impl Verdict {
+    /// Removes the findings that only follow from another open one, which closes the same gates.
+    pub(super) fn without_consequences(mut self) -> Self {
+        let worst = |id| self.open().filter(|finding| finding.check.id == id).map(Finding::severity).max();
+        let (login, version) = (worst(MISSING_LOGIN), worst("V02"));
+        self.findings.retain(|finding| match finding.check.id {
+            "S01" | "S02" => !finding.symptom.evidence.contains(NO_LOGIN) || login < Some(finding.severity()),
+            // The upgrade that V02 demands solves these.
+            "B21" => finding.severity() < Severity::Blocker || version < Some(Severity::Blocker),
+            "V05" => version < Some(Severity::Blocker),
+            _ => true,
+        });
+        self
+    }
+
     /// Renames files in the findings, and removes the repetitions. Waivers can name either file.
     ///
     /// `origins` has the generated files without edits, each with the input file of its node. A controller that was derived

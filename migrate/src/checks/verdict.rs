@@ -100,7 +100,7 @@ impl Verdict {
             let known: BTreeSet<_> = verdict.findings.iter().map(problem).collect();
             verdict.add(other.findings.into_iter().filter(|finding| !known.contains(&problem(finding))));
         }
-        Self { has_all_phases: true, ..verdict }
+        Self { has_all_phases: true, ..verdict }.without_consequences()
     }
 
     /// Runs checks on the files in the facts, and on the files that `kr migrate config` derives from them. A check that
@@ -120,7 +120,7 @@ impl Verdict {
         verdict.add(new.into_iter());
         verdict.skipped.retain(|skipped| !needs_files(skipped.check));
         verdict.skipped.extend(other.skipped);
-        verdict
+        verdict.without_consequences()
     }
 
     /// Runs checks on a cluster that must be upgraded first, without the findings that apply only afterwards. Returns

@@ -12,6 +12,9 @@ use kr_kafka::properties::{Properties, has_placeholder, login_key};
 use super::kerberos_rules::KerberosName;
 use crate::source::certificates::Certificate;
 
+/// Reason for an unknown principal that the check of the logins reports too.
+pub(crate) const NO_LOGIN: &str = "none of the JAAS files has that login";
+
 /// Setting with which the operator states the principal of a node. Kafka ignores it.
 pub const DECLARED_PRINCIPAL: &str = "kr.node.principal";
 /// Principal of clients that do not authenticate.
@@ -162,7 +165,7 @@ impl<'a> NodeClient<'a> {
         let text = self
             .node
             .get(&key)
-            .ok_or_else(|| format!("it has no {key}, and none of the JAAS files has that login"))?;
+            .ok_or_else(|| format!("it has no {key}, and {NO_LOGIN}"))?;
         let unknown = || format!("{key} does not show the user");
         let login = jaas::parse(text).map_err(|_| unknown())?;
         let has_handler = |kind: &str| {
