@@ -81,6 +81,7 @@ pub fn after_code(code: ErrorCode, attempt: u32) -> RetryDecision {
         | ErrorCode::LISTENER_NOT_FOUND
         | ErrorCode::BROKER_NOT_AVAILABLE
         | ErrorCode::NOT_CONTROLLER
+        | ErrorCode::NETWORK_EXCEPTION
         // If replicas do not respond, the leader may have been replaced without knowing it.
         | ErrorCode::REQUEST_TIMED_OUT
         | ErrorCode::NOT_ENOUGH_REPLICAS
@@ -156,5 +157,11 @@ mod tests {
             [50, 100, 200, 1000, 1000]
         );
         assert_eq!(pause(&options, 0, 1.0).as_millis(), 40);
+    }
+
+    /// Requests about many groups report a refused connection with this code.
+    #[test]
+    fn node_is_looked_up_again_after_a_network_error() {
+        assert_eq!(after_code(ErrorCode::NETWORK_EXCEPTION, 0), RetryDecision::Again(StaleCache::Metadata));
     }
 }
