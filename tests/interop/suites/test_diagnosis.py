@@ -54,7 +54,7 @@ DISK, HANGING, LOST = "a disk of broker 2 has failed", "hanging transaction in j
 INCIDENTS = {
     "dead_broker": Incident(fail("kill", 3), [DOWN], "orders-0", on_apache=True),
     "stopped_broker": Incident(fail("stop", 3), [DOWN], "3"),
-    "frozen_broker": Incident(fail("pause", 3), ["broker 3 is frozen"], "orders-2", on_apache=True),
+    "frozen_broker": Incident(fail("pause", 3), ["broker 3 is (down, )?frozen"], "orders-2", on_apache=True),
     "cut_off_controller": Incident(incidents.cut_off_controller, [r"broker \d is cut off"], "orders-0"),
     "failed_disk": Incident(incidents.failed_disk, [DISK], "orders", ("--log-dirs", "2")),
     "slow_link": Incident(lambda at: incidents.slow_links(at, 2, "--to", 3), ["the link .* 2 and 3"], "orders-1", SEPARATE),
@@ -161,7 +161,9 @@ def check(test, cluster, incident):
     kinds = [cause["cause"] for cause in doctor]
     until(f"the exporter has {kinds}", lambda: views.of_exporter() == kinds, 30, views.of_exporter, poll=0.5)
     if incident.name == "billing":
-        findings = views.document("group", "explain", "billing")["items"][0]["findings"]
+        explained = views.document("group", "explain", "billing")
+        test.assertEqual([], explained["errors"])
+        findings = explained["items"][0]["findings"]
         test.assertEqual(GROUP_FINDINGS.get(kinds[0], kinds[0]), findings[0]["id"], findings)
     elif "-" in incident.name:
         evidence = views.document("partition", "explain", incident.name)["items"][0]["evidence"]

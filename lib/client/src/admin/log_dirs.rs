@@ -78,7 +78,10 @@ impl Client {
             return BTreeSet::new();
         }
         let described = self.describe_log_dirs(&Vec::from_iter(brokers), Some(&[])).await.into_iter();
-        described.filter(|(_, dirs)| dirs.as_deref().is_ok_and(LogDir::are_cordoned)).map(|(id, _)| id).collect()
+        described
+            .filter(|(_, dirs)| dirs.as_deref().is_ok_and(LogDir::are_cordoned))
+            .map(|(id, _)| id)
+            .collect()
     }
 
     async fn log_dirs_of(&self, broker: NodeId, topics: Option<&[String]>) -> Result<Vec<LogDir>, Error> {

@@ -40,7 +40,8 @@ impl QuorumStatus {
         const SILENCE_MS: i64 = 10_000;
         let now = self.voters.iter().filter_map(|voter| voter.last_fetch_ms).max();
         let last = self.observers.iter().filter(|it| it.id == id).filter_map(|it| it.last_fetch_ms).max();
-        self.voters.iter().all(|voter| voter.id != id) && now.zip(last).is_some_and(|(now, last)| now - last > SILENCE_MS)
+        self.voters.iter().all(|voter| voter.id != id)
+            && now.zip(last).is_some_and(|(now, last)| now - last > SILENCE_MS)
     }
 }
 
@@ -151,9 +152,22 @@ mod tests {
 
     #[test]
     fn only_a_silent_observer_has_stopped() {
-        let fetched = |(id, ms): (i32, i64)| ReplicaState::default().with_replica_id(id.into()).with_last_fetch_timestamp(ms);
-        let [voters, observers] = [[(1, 60_000), (2, 0)], [(3, 59_000), (4, 30_000)]].map(|all| replicas(&all.map(fetched)));
-        let quorum = QuorumStatus { leader: None, leader_epoch: None, high_watermark: None, voters, observers, nodes: Vec::new() };
-        assert_eq!([2, 3, 4, 5].map(|id| quorum.is_stopped_observer(NodeId(id))), [false, false, true, false]);
+        let fetched = |(id, ms): (i32, i64)| {
+            ReplicaState::default().with_replica_id(id.into()).with_last_fetch_timestamp(ms)
+        };
+        let [voters, observers] =
+            [[(1, 60_000), (2, 0)], [(3, 59_000), (4, 30_000)]].map(|all| replicas(&all.map(fetched)));
+        let quorum = QuorumStatus {
+            leader: None,
+            leader_epoch: None,
+            high_watermark: None,
+            voters,
+            observers,
+            nodes: Vec::new(),
+        };
+        assert_eq!(
+            [2, 3, 4, 5].map(|id| quorum.is_stopped_observer(NodeId(id))),
+            [false, false, true, false]
+        );
     }
 }

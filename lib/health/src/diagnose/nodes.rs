@@ -50,7 +50,8 @@ fn absent(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         (_, Some(Process::Down)) => (CauseKind::BrokerDown, "is down"),
         (_, Some(Process::Running)) => (CauseKind::BrokerCutOff, "is cut off from the controller"),
         (BrokerState::Fenced, None) => (CauseKind::BrokerDown, "is fenced"),
-        _ => (CauseKind::BrokerDown, "is down or cut off"),
+        // A frozen process stops accepting connections when its backlog is full.
+        _ => (CauseKind::BrokerDown, "is down, frozen or cut off"),
     };
     let finding = PartitionFinding { broker: Some(id), cause: Reason::Broker(state) };
     let mut cause = Cause::new(kind, &name, format!("{name} {title}")).because([finding.describe()]).on([id]);

@@ -115,8 +115,7 @@ async fn read_log_dirs(
                 continue;
             }
         };
-        plan_cluster.brokers.entry(id).or_default().is_cordoned =
-            LogDir::are_cordoned(&dirs);
+        plan_cluster.brokers.entry(id).or_default().is_cordoned = LogDir::are_cordoned(&dirs);
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             let bytes = u64::try_from(replica.bytes).unwrap_or(0);
             let known = sizes.entry(replica.partition).or_default();
@@ -156,7 +155,9 @@ pub fn without_cordoned(plan_cluster: &PlanCluster, moves: &mut Vec<Move>) -> Ve
     moves.retain(|one| {
         let Some(reason) = one.cordon(|id| plan_cluster.is_cordoned(id)) else { return true };
         let message = format!("{reason}, so it is not part of the plan");
-        failures.push(Failure::new("INVALID_REPLICA_ASSIGNMENT", one.partition.to_string(), message).hint(CORDON_HINT));
+        failures.push(
+            Failure::new("INVALID_REPLICA_ASSIGNMENT", one.partition.to_string(), message).hint(CORDON_HINT),
+        );
         false
     });
     failures

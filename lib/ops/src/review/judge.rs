@@ -89,15 +89,21 @@ impl<'a> Judge<'a> {
         predict::finish_moves(&mut state.facts);
         self.check_step(state, review);
         let causes = new_causes(&unchanged, &state.facts);
-        review.warn(
-            causes.iter().map(|cause| Warning::predicted_as(&format!("{} of {}", cause.kind.name(), cause.target), format!("afterwards, {}", cause.summary()))),
-        );
+        review.warn(causes.iter().map(|cause| {
+            Warning::predicted_as(
+                &format!("{} of {}", cause.kind.name(), cause.target),
+                format!("afterwards, {}", cause.summary()),
+            )
+        }));
         for findings in new_findings(&unchanged, &state.facts, &causes).into_values() {
             review.warn(findings.iter().map(|Finding { check, symptom, .. }| {
-                Warning::predicted_as(&format!("{} of {}", check.id, symptom.subject), format!(
-                    "afterwards, {}: {} ({}; check {})",
-                    symptom.subject, check.title, symptom.evidence, check.id
-                ))
+                Warning::predicted_as(
+                    &format!("{} of {}", check.id, symptom.subject),
+                    format!(
+                        "afterwards, {}: {} ({}; check {})",
+                        symptom.subject, check.title, symptom.evidence, check.id
+                    ),
+                )
             }));
         }
         review.predicted = changed_partitions(self.before, &state.facts);

@@ -62,7 +62,9 @@ fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
     }
     let loses_isr = |Move { partition: name, to, .. }: &&Move| {
         let both = predict::reassignment(&state.facts, name).zip(predict::partition(&state.facts, name));
-        both.is_some_and(|(moving, at)| moving.obstructs(to) && at.isr.iter().all(|id| moving.adding.contains(id)))
+        both.is_some_and(|(moving, at)| {
+            moving.obstructs(to) && at.isr.iter().all(|id| moving.adding.contains(id))
+        })
     };
     if let Some(Move { partition: name, .. }) = moves().find(loses_isr) {
         review.refuse(
@@ -108,10 +110,7 @@ pub fn warn_of_stalled(state: &State, review: &mut Review) {
         let missing = comma_separated(moving.target().into_iter().filter(|id| !partition.isr.contains(id)));
         let reason =
             partition.leader.map_or("it has a leader".to_owned(), |_| format!("broker {missing} is back"));
-        Some((
-            name.clone(),
-            Warning::predicted(format!("the move of {name} cannot finish until {reason}")),
-        ))
+        Some((name.clone(), Warning::predicted(format!("the move of {name} cannot finish until {reason}"))))
     };
     review.warn_by_topic(state.own_moves.keys().filter_map(stalled).collect());
 }

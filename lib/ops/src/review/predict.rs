@@ -107,7 +107,8 @@ impl Placement {
         let can_end = |moving: &mut Reassignment| {
             let target = moving.target();
             let awaited = if moving.adding.len() < moving.removing.len() { &target } else { &moving.adding };
-            awaited.iter().chain(&moving.adding).all(|id| isr.contains(id) && target.contains(id)) && target.iter().any(|id| isr.contains(id))
+            awaited.iter().chain(&moving.adding).all(|id| isr.contains(id) && target.contains(id))
+                && target.iter().any(|id| isr.contains(id))
         };
         if let Some(moving) = self.moving.take_if(can_end) {
             self.keep(moving.target());

@@ -132,7 +132,11 @@ fn touched(changes: &[Change]) -> Touched<'_> {
 }
 
 /// Reads the topics that the changes touch, with their reassignments and the brokers that run. `keys` limits their configs.
-pub(super) async fn partitions(client: &Client, changes: &[Change], keys: Option<&'static [&'static str]>) -> Result<State, Error> {
+pub(super) async fn partitions(
+    client: &Client,
+    changes: &[Change],
+    keys: Option<&'static [&'static str]>,
+) -> Result<State, Error> {
     let (Touched { names, is_all }, mut state) = (touched(changes), State::default());
     if client.options().controllers {
         return Ok(State { hides_topics: is_all, ..state });

@@ -4,12 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_wire::ids::NodeId;
 use kr_client::admin::{Acl, TopicPartition};
 use kr_client::options::Secret;
 use kr_health::Facts;
 use kr_health::nodes::Settings;
 use kr_kafka::scram::ScramMechanism;
+use kr_wire::ids::NodeId;
 
 use crate::acl::right::Right;
 use crate::partition::observe::Replicas;

@@ -161,7 +161,8 @@ impl Review {
     /// Returns an error with exit code 6 if the change has consequences besides the accepted ones.
     pub fn check_accepted(&self, accepted: &BTreeSet<String>) -> Result<(), OpsError> {
         let is_compared = |key: &&String| accepted.contains(PREDICTED) || !key.starts_with(PREDICTED);
-        let is_new = |warning: &&Warning| warning.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
+        let is_new =
+            |warning: &&Warning| warning.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
         let new = self.all_warnings().filter(is_new).take(CONSEQUENCES_NAMED);
         let new: Vec<&str> = new.map(|warning| warning.text.as_str()).collect();
         if new.is_empty() {

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::{Client, Error, ErrorCode};
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_client::undo::ConfigsBefore;
+use kr_client::{Client, Error, ErrorCode};
 use kr_collections::CollectMap as _;
 use kr_health::Replication;
 use kr_health::collect;
@@ -121,8 +121,9 @@ impl PlanExecution<'_> {
         let mut started: Vec<&Move> = wave.iter().collect();
         let names: Vec<_> = wave.iter().map(|change| change.partition.clone()).collect();
         let under_way = self.client.list_reassignments(Some(&names)).await?;
-        let is_obstructed =
-            |change: &Move| under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to));
+        let is_obstructed = |change: &Move| {
+            under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to))
+        };
         for is_cancellation in [true, false] {
             let request: BTreeMap<_, _> = started
                 .iter()

@@ -89,13 +89,17 @@ pub struct Move {
 }
 
 /// Advice for a move that a cordoned broker prevents.
-pub const CORDON_HINT: &str = "drain that broker with `kr reassign plan drain`, or unset its cordoned.log.dirs during this change";
+pub const CORDON_HINT: &str =
+    "drain that broker with `kr reassign plan drain`, or unset its cordoned.log.dirs during this change";
 
 impl Move {
     /// Returns the reason why a cordoned broker prevents the move. Kafka rejects it even if that replica exists already.
     pub fn cordon(&self, is_cordoned: impl Fn(NodeId) -> bool) -> Option<String> {
         let id = self.to.iter().find(|id| is_cordoned(**id))?;
-        Some(format!("Kafka rejects the new replica list of {}, because broker {id} is cordoned", self.partition))
+        Some(format!(
+            "Kafka rejects the new replica list of {}, because broker {id} is cordoned",
+            self.partition
+        ))
     }
 
     /// Returns the brokers that receive a replica.

@@ -399,7 +399,9 @@ fn cordoned_broker_can_only_be_left() {
 fn running_move_is_cancelled_only_if_kafka_would_keep_a_wrong_list() {
     let state = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 3]);
     let running = predict::reassignment(&state.facts, &partition()).unwrap();
-    for (to, obstructs) in [(&[1, 2][..], true), (&[1, 2, 3], true), (&[3, 1], false), (&[2, 3], false), (&[1, 4], false)] {
+    for (to, obstructs) in
+        [(&[1, 2][..], true), (&[1, 2, 3], true), (&[3, 1], false), (&[2, 3], false), (&[1, 4], false)]
+    {
         assert_eq!(running.obstructs(&nodes(to)), obstructs, "{to:?}");
     }
 }
