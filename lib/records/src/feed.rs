@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::ConfigTarget;
+use kr_client::produce::Reservation;
 use kr_client::{BoxFuture, Client, Producer};
 
 use crate::deliveries::{Deliveries, MAX_PENDING, Progress, RecordFailure, RecordSize};
@@ -23,6 +24,9 @@ const INPUT_PER_BYTE: usize = 6;
 /// Largest request that brokers accept by default, `socket.request.max.bytes`. Limits the input of a record if the limit
 /// of its topic is unknown.
 const REQUEST_MAX_BYTES: usize = 100 << 20;
+
+/// Size of the records that are passed to the producer together.
+const RESERVED_BYTES: usize = 64 * 1024;
 
 /// Reason why the rest of the input is not sent.
 #[derive(Debug, thiserror::Error)]
@@ -99,12 +103,18 @@ impl RecordFeed {
                 if deliveries.failed_file.as_ref().is_some_and(FailedFile::has_failed) {
                     return Err(FeedError::Unsaved);
                 }
+                // The producer gets its records when it is dropped.
+                let mut reservation = None;
                 while let Some(input) = inputs.peek() {
+                    if taken == MAX_PENDING || deliveries.is_full() {
+                        reservation = None;
+                    }
                     if taken == MAX_PENDING {
                         while deliveries.written.is_empty() && deliveries.wait_for_next().await {}
                     }
                     while deliveries.is_full() {
                         deliveries.wait_for_next().await;
+                        deliveries.collect_finished();
                     }
                     if deliveries.must_abort() {
                         return Ok(());
@@ -112,7 +122,7 @@ impl RecordFeed {
                     if taken == MAX_PENDING && deliveries.has_only_rejections() {
                         return Err(FeedError::OnlyRejections);
                     }
-                    let (progress, stop) = match self.send(input, warn).await {
+                    let (progress, stop) = match self.send(input, &mut reservation, warn).await {
                         Ok(progress) => (progress, Ok(())),
                         Err(error) => (Progress::Invalid, Err(error)),
                     };
@@ -134,6 +144,7 @@ impl RecordFeed {
     async fn send(
         &mut self,
         input: &mut Input,
+        reservation: &mut Option<Reservation>,
         warn: &mut (dyn FnMut(&Origin, FeedWarning) + Send),
     ) -> Result<Progress, FeedError> {
         let origin = &input.origin;
@@ -159,6 +170,7 @@ impl RecordFeed {
         }
         let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {
+            *reservation = None;
             limiter.wait(size.bytes).await;
         }
         // The broker would close the connection if a request is too large.
@@ -168,7 +180,16 @@ impl RecordFeed {
         {
             return Ok(Progress::Failed(RecordFailure::AboveLimit(size, limit)));
         }
-        Ok(Progress::Sent(size, self.producer.send(record).await?))
+        if let Some(reservation) = reservation.as_mut().filter(|reservation| reservation.has_room(size.bytes))
+        {
+            return Ok(Progress::Sent(size, reservation.push(record)));
+        }
+        if reservation.take().is_some() {
+            // The producer runs on this thread too.
+            tokio::task::yield_now().await;
+        }
+        let new = self.producer.reserve(size.bytes.max(RESERVED_BYTES)).await?;
+        Ok(Progress::Sent(size, reservation.insert(new).push(record)))
     }
 
     /// Returns the limit for the input of a record. `topic` is absent if each record names its own.

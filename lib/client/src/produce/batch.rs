@@ -6,8 +6,9 @@ use bytes::Bytes;
 use kr_wire::batch::{BatchBuilder, BatchError, BatchHeader, set_producer};
 use kr_wire::compression::{Codec, Limit};
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::sync::mpsc;
 
+use super::delivery::DeliverySender;
 use crate::admin::TopicPartition;
 use crate::error::Error;
 
@@ -71,13 +72,6 @@ pub struct Ack {
     /// Offset of the record. Unknown with [`Acks::None`], or if the broker reports a duplicate whose offset it no
     /// longer knows.
     pub offset: Option<Offset>,
-}
-
-/// Channel for the result of a record, with its share of the buffer.
-#[derive(Debug)]
-pub(super) struct DeliverySender {
-    pub reply: oneshot::Sender<Result<Ack, Arc<Error>>>,
-    pub _share: OwnedSemaphorePermit,
 }
 
 /// Receivers of the result of a batch.
@@ -174,7 +168,7 @@ impl Batch {
         let mut others = Vec::new();
         for (at, ticket) in tickets.into_iter().enumerate() {
             match error_at(at) {
-                Some(error) => drop(ticket.reply.send(Err(error))),
+                Some(error) => ticket.send(Err(error)),
                 None => others.push(ticket),
             }
         }
@@ -191,7 +185,7 @@ impl Batch {
                         partition,
                         offset: base.map(|base| base + at),
                     };
-                    let _ = ticket.reply.send(result.clone().map(ack));
+                    ticket.send(result.clone().map(ack));
                 }
             }
             Receivers::Batch(partition, results) => {

@@ -7,6 +7,7 @@
 //! whether the partition has no leader, the topic no metadata, or the producer no id.
 
 mod batch;
+mod delivery;
 mod partition;
 pub mod partitioner;
 mod request;
@@ -15,14 +16,11 @@ mod spread;
 mod transaction;
 
 use std::collections::BTreeSet;
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use kr_wire::compression::Codec;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::Client;
@@ -32,14 +30,15 @@ use crate::pool::ConnectionUse;
 use crate::records::NewRecord;
 use crate::routing::Route;
 
-use batch::DeliverySender;
+use delivery::{DeliverySender, SharedResults};
 use partitioner::Partitioner;
 use transaction::TransactionState;
 
 pub use batch::{Ack, BatchResult, EncodedBatch, Sequence};
+pub use delivery::Delivery;
 pub use transaction::Transaction;
 
-/// Maximum number of records that wait for the task.
+/// Maximum number of commands that wait for the task.
 const QUEUE: usize = 8192;
 
 /// Replicas that must acknowledge a batch.
@@ -106,33 +105,7 @@ impl Default for ProducerOptions {
     }
 }
 
-/// Result of one record: resolves when it is acknowledged or has finally failed. A failed record is not in the topic,
-/// unless the error is [`Error::Unconfirmed`].
-#[derive(Debug)]
-pub struct Delivery(oneshot::Receiver<Result<Ack, Arc<Error>>>);
-
-impl Delivery {
-    /// Returns the result if it is there, without waiting. It can be taken only once.
-    pub fn try_result(&mut self) -> Option<Result<Ack, Arc<Error>>> {
-        match self.0.try_recv() {
-            Ok(result) => Some(result),
-            Err(oneshot::error::TryRecvError::Empty) => None,
-            Err(oneshot::error::TryRecvError::Closed) => Some(Err(Arc::new(Error::Closed("the producer")))),
-        }
-    }
-}
-
-impl Future for Delivery {
-    type Output = Result<Ack, Arc<Error>>;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        Pin::new(&mut self.0)
-            .poll(context)
-            .map(|answer| answer.unwrap_or_else(|_| Err(Arc::new(Error::Closed("the producer")))))
-    }
-}
-
-/// Record that is not acknowledged, with the channel for its result. Dropping it releases its share of the buffer.
+/// Record that is not acknowledged, with the channel for its result.
 #[derive(Debug)]
 struct PendingRecord {
     record: NewRecord,
@@ -143,10 +116,46 @@ struct PendingRecord {
 
 #[derive(Debug)]
 enum Command {
-    Send(PendingRecord),
+    Send(Vec<PendingRecord>),
     SendBatch(EncodedBatch),
     Flush(oneshot::Sender<()>),
     Abandon(oneshot::Sender<()>),
+}
+
+/// Room in the buffer of a producer. It gets the records when this is dropped, so do that before you wait for their results.
+#[derive(Debug)]
+pub struct Reservation {
+    records: Vec<PendingRecord>,
+    used_bytes: usize,
+    results: SharedResults,
+    share: OwnedSemaphorePermit,
+    slot: Option<mpsc::OwnedPermit<Command>>,
+    since: Instant,
+}
+
+impl Reservation {
+    /// Returns true if a record of this size fits.
+    pub fn has_room(&self, bytes: usize) -> bool {
+        self.used_bytes + bytes <= self.share.num_permits()
+    }
+
+    /// Adds a record.
+    pub fn push(&mut self, record: NewRecord) -> Delivery {
+        let (ticket, delivery) = self.results.channel(self.records.len());
+        self.used_bytes += record.size();
+        self.records.push(PendingRecord { record, ticket, since: self.since });
+        delivery
+    }
+}
+
+impl Drop for Reservation {
+    fn drop(&mut self) {
+        let used = self.share.split(self.used_bytes.min(self.share.num_permits()));
+        self.results.seal(self.records.len(), used);
+        if let Some(slot) = self.slot.take() {
+            slot.send(Command::Send(std::mem::take(&mut self.records)));
+        }
+    }
 }
 
 /// Producer of records. Cheap to clone. When the last clone is dropped, records that are not acknowledged are given up.
@@ -173,15 +182,26 @@ impl Producer {
 
     /// Passes a record to the producer. Waits while the buffer is full.
     pub async fn send(&self, record: NewRecord) -> Result<Delivery, Error> {
+        let mut reservation = self.reserve(record.size()).await?;
+        reservation.records.reserve_exact(1);
+        Ok(reservation.push(record))
+    }
+
+    /// Waits for room in the buffer. For many small records, this is much faster than [`Producer::send`].
+    pub async fn reserve(&self, bytes: usize) -> Result<Reservation, Error> {
         // A record larger than the buffer occupies all of it and is sent alone.
-        let share = u32::try_from(record.size()).unwrap_or(u32::MAX).min(self.buffer_bytes);
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(self.buffer_bytes);
         let closed = || Error::Closed("the producer");
-        let permit = Arc::clone(&self.buffer).acquire_many_owned(share).await.map_err(|_| closed())?;
-        let (reply, answer) = oneshot::channel();
-        let pending =
-            PendingRecord { record, ticket: DeliverySender { reply, _share: permit }, since: Instant::now() };
-        self.commands.send(Command::Send(pending)).await.map_err(|_| closed())?;
-        Ok(Delivery(answer))
+        let share = Arc::clone(&self.buffer).acquire_many_owned(bytes).await.map_err(|_| closed())?;
+        let slot = Some(self.commands.clone().reserve_owned().await.map_err(|_| closed())?);
+        Ok(Reservation {
+            records: Vec::new(),
+            used_bytes: 0,
+            results: SharedResults::default(),
+            share,
+            slot,
+            since: Instant::now(),
+        })
     }
 
     /// Passes a batch to a producer without a transaction. Its partition must get no single records.

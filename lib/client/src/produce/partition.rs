@@ -332,7 +332,7 @@ impl PartitionQueue {
         {
             self.waiting_bytes = self.waiting_bytes.saturating_sub(next.record.size());
             if let Some(pending) = self.waiting.pop_front() {
-                let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
+                pending.ticket.send(Err(Arc::clone(error)));
             }
         }
         self.oldest = self.oldest.filter(|_| !self.waiting.is_empty());
@@ -343,7 +343,7 @@ impl PartitionQueue {
         self.waiting_bytes = 0;
         self.oldest = None;
         for pending in self.waiting.drain(..) {
-            let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
+            pending.ticket.send(Err(Arc::clone(error)));
         }
     }
 }

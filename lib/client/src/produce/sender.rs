@@ -32,7 +32,7 @@ use crate::retry::{self, RetryDecision};
 use crate::routing::METADATA_MAX_AGE;
 use crate::task_set::TaskSet;
 
-/// Maximum number of records to take from the queue at once.
+/// Maximum number of commands to take from the queue at once.
 const DEQUEUE_MAX: usize = 4096;
 
 /// Result of a task.
@@ -148,7 +148,7 @@ pub(super) async fn run(
 impl Sender {
     fn handle_command(&mut self, command: Command, now: Instant) {
         match command {
-            Command::Send(pending) => self.enqueue(pending, now),
+            Command::Send(records) => self.enqueue(records, now),
             Command::SendBatch(EncodedBatch { partition, bytes, start, results }) => {
                 let batch = Batch { bytes, receivers: Receivers::Batch(partition.clone(), results) };
                 if let Some(error) = &self.broken {
@@ -167,40 +167,54 @@ impl Sender {
         }
     }
 
-    /// Adds a record to the queue of its partition, or lets it wait for the metadata of the topic.
-    fn enqueue(&mut self, pending: PendingRecord, now: Instant) {
-        if let Some(error) = &self.broken {
-            let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
-            return;
+    fn enqueue(&mut self, records: Vec<PendingRecord>, now: Instant) {
+        let mut rest = records.into_iter();
+        while let Some(first) = rest.as_slice().first() {
+            let name = Arc::clone(&first.record.topic);
+            let count =
+                rest.as_slice().iter().take_while(|next| Arc::ptr_eq(&next.record.topic, &name)).count();
+            self.enqueue_for(name, rest.by_ref().take(count), now);
         }
-        let name = Arc::clone(&pending.record.topic);
+    }
+
+    /// Adds records of one topic to the queues of their partitions, or lets them wait for its metadata.
+    fn enqueue_for(&mut self, name: Arc<str>, records: impl Iterator<Item = PendingRecord>, now: Instant) {
+        if let Some(error) = &self.broken {
+            return records.for_each(|pending| pending.ticket.send(Err(Arc::clone(error))));
+        }
         let count = self.client.view().topic(&name).map(|topic| topic.partitions.len());
-        let topic = match self.topics.get_mut(&name) {
-            Some(topic) => topic,
-            None => self.topics.entry(Arc::clone(&name)).or_default(),
-        };
+        let topic = self.topics.entry(Arc::clone(&name)).or_default();
         // The metadata can arrive before the task that asked for it ends, and a record must not overtake waiting ones.
         let count = count.filter(|_| topic.unassigned.is_empty());
         let Some(count) = count.and_then(|count| i32::try_from(count).ok()).filter(|count| *count > 0) else {
-            topic.unassigned.push(pending);
-            self.want_metadata(name, Duration::ZERO);
-            return;
+            topic.unassigned.extend(records);
+            return self.want_metadata(name, Duration::ZERO);
         };
-        let partition = match (pending.record.partition, &pending.record.key) {
-            (Some(partition), _) => partition,
-            (None, key) => {
-                let of_key = key.as_ref().and_then(|key| self.options.partitioner.by_key(key, count));
-                let has_leader = |id| self.client.view().leader(&name, id).is_some();
-                of_key.unwrap_or_else(|| topic.spread.select(pending.record.size(), count, has_leader))
+        let mut last: Option<(_, &mut PartitionQueue)> = None;
+        for pending in records {
+            let record = &pending.record;
+            let of_key = || self.options.partitioner.by_key(record.key.as_ref()?, count);
+            let has_leader = |id| self.client.view().leader(&name, id).is_some();
+            let partition = record
+                .partition
+                .or_else(of_key)
+                .unwrap_or_else(|| topic.spread.select(record.size(), count, has_leader));
+            if !(0..count).contains(&partition.0) {
+                let what = format!("write to {name}-{partition}");
+                pending.ticket.send(Err(Arc::new(Error::broker(
+                    what,
+                    ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                    None,
+                ))));
+                continue;
             }
-        };
-        if !(0..count).contains(&partition.0) {
-            let what = format!("write to {name}-{partition}");
-            let error = Error::broker(what, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
-            let _ = pending.ticket.reply.send(Err(Arc::new(error)));
-            return;
+            let queue = match last {
+                Some((id, queue)) if id == partition => queue,
+                _ => self.partitions.entry(TopicPartition::new(Arc::clone(&name), partition)).or_default(),
+            };
+            queue.push(pending, now);
+            last = Some((partition, queue));
         }
-        self.partitions.entry(TopicPartition::new(name, partition)).or_default().push(pending, now);
     }
 
     /// Fails expired records and sends batches that are ready. Returns the time of the next action.
@@ -310,7 +324,7 @@ impl Sender {
             queue.fail_waiting(error);
         }
         for pending in self.topics.values_mut().flat_map(|topic| std::mem::take(&mut topic.unassigned)) {
-            let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
+            pending.ticket.send(Err(Arc::clone(error)));
         }
         self.end_flushes();
     }
@@ -401,9 +415,8 @@ impl Sender {
             let is_known = self.client.view().topic(name).is_some();
             if is_known {
                 topic.attempts = 0;
-                for pending in std::mem::take(&mut topic.unassigned) {
-                    self.enqueue(pending, Instant::now());
-                }
+                let waiting = std::mem::take(&mut topic.unassigned);
+                self.enqueue(waiting, Instant::now());
                 continue;
             }
             let attempt = topic.attempts;
@@ -425,7 +438,7 @@ impl Sender {
     fn give_up_topic(&mut self, name: &Arc<str>, error: &Arc<Error>) {
         if let Some(topic) = self.topics.remove(name) {
             for pending in topic.unassigned {
-                let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
+                pending.ticket.send(Err(Arc::clone(error)));
             }
         }
         self.fail_all(error, Some(name));

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
-use tokio::sync::{Semaphore, oneshot};
 
-use super::super::{Ack, DeliverySender};
+use super::super::{Delivery, SharedResults};
 use super::recovery::SEQUENCE_RETRIES;
 use super::*;
 
@@ -42,11 +41,12 @@ fn failure(code: ErrorCode) -> FailedAttempt {
     FailedAttempt::of_request(Error::broker("write", code, None))
 }
 
-fn pending(value: &'static str) -> (PendingRecord, oneshot::Receiver<Result<Ack, Arc<Error>>>) {
-    let (reply, answer) = oneshot::channel();
-    let share = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+fn pending(value: &'static str) -> (PendingRecord, Delivery) {
+    let results = SharedResults::default();
+    let (ticket, answer) = results.channel(0);
+    results.seal(1, None);
     let record = NewRecord { value: Some(Bytes::from_static(value.as_bytes())), ..NewRecord::default() };
-    (PendingRecord { record, ticket: DeliverySender { reply, _share: share }, since: Instant::now() }, answer)
+    (PendingRecord { record, ticket, since: Instant::now() }, answer)
 }
 
 fn rules(identity: Option<Identity>) -> BatchRules {
@@ -82,7 +82,7 @@ fn sequence_numbers_are_consecutive_and_a_retry_keeps_its_own() {
     queue.rejected().repeat(now);
     assert_eq!(queue.send(&rules(identity)).unwrap(), first);
     queue.acknowledge(Some(Offset(40)), Instant::now());
-    assert_eq!(answers[1].try_recv().unwrap().unwrap().offset, Some(Offset(41)));
+    assert_eq!(answers[1].try_result().unwrap().unwrap().offset, Some(Offset(41)));
     let (next, _answer) = pending("c");
     queue.push(next, now);
     assert_eq!(sequence(&queue.send(&rules(identity)).unwrap()), Some(2));
@@ -96,7 +96,7 @@ fn the_next_batch_reuses_the_sequence_number_of_a_rejected_one() {
     queue.push(refused, Instant::now());
     queue.send(&rules(identity)).unwrap();
     queue.fail(&Arc::new(Error::Closed("x")));
-    assert!(answer.try_recv().unwrap().is_err());
+    assert!(answer.try_result().unwrap().is_err());
     let (next, _answer) = pending("b");
     queue.push(next, Instant::now());
     assert_eq!(sequence(&queue.send(&rules(identity)).unwrap()), Some(0));
@@ -117,7 +117,7 @@ fn batch_that_may_be_written_is_unconfirmed_and_ends_its_epoch() {
         queue.note_failure(&last);
         assert!(!queue.rejected().fail_invalid_records(&BTreeMap::from([(0, Arc::clone(&last.error))])));
         queue.fail(&last.error);
-        assert!(matches!(*answer.try_recv().unwrap().unwrap_err(), Error::Unconfirmed(_)));
+        assert!(matches!(*answer.try_result().unwrap().unwrap_err(), Error::Unconfirmed(_)));
         queue.push(pending("c").0, now);
         let header = BatchHeader::parse(&queue.send(&rules(identity)).unwrap()).unwrap();
         assert_eq!((header.producer_epoch, header.base_sequence), (1, Some(0)));
@@ -189,18 +189,16 @@ fn a_batch_that_is_too_large_is_split_down_to_single_records() {
     }
     assert_eq!((counts[0], counts[counts.len() - 1]), (3, 1));
     queue.fail(&Arc::new(Error::Closed("x")));
-    assert!(answers[0].try_recv().unwrap().is_err());
+    assert!(answers[0].try_result().unwrap().is_err());
     queue.send(&rules(identity)).unwrap();
     queue.acknowledge(Some(Offset(5)), Instant::now());
-    assert_eq!(answers[1].try_recv().unwrap().unwrap().offset, Some(Offset(5)));
+    assert_eq!(answers[1].try_result().unwrap().unwrap().offset, Some(Offset(5)));
 }
-
-type Answer = oneshot::Receiver<Result<Ack, Arc<Error>>>;
 
 const IDENTITY: Option<Identity> = Some(Identity { id: ProducerId(7), epoch: 0 });
 
 /// Returns a queue whose second batch, with `count` short records, has been sent and has failed with these errors.
-fn failed_with(rules: &BatchRules, count: usize, codes: &[ErrorCode]) -> (PartitionQueue, Vec<Answer>) {
+fn failed_with(rules: &BatchRules, count: usize, codes: &[ErrorCode]) -> (PartitionQueue, Vec<Delivery>) {
     let (mut queue, now) = (PartitionQueue::default(), Instant::now());
     queue.push(pending("first").0, now);
     queue.send(rules).unwrap();
@@ -253,7 +251,7 @@ fn halves_of_a_batch_that_may_be_written_share_the_doubt_until_the_first_is_acce
     }
     queue.fail(&Arc::new(Error::Closed("x")));
     for mut answer in answers {
-        assert!(matches!(*answer.try_recv().unwrap().unwrap_err(), Error::Unconfirmed(_)));
+        assert!(matches!(*answer.try_result().unwrap().unwrap_err(), Error::Unconfirmed(_)));
     }
 
     let (mut queue, _answers) = failed_with(&self::rules(None), 2, &[ErrorCode::REQUEST_TIMED_OUT]);
@@ -303,12 +301,12 @@ fn invalid_records_fail_and_the_others_are_sent_again() {
     let blamed = |at: usize| BTreeMap::from([(at, Arc::new(Error::Closed("x")))]);
     assert!(!queue.rejected().fail_invalid_records(&blamed(3)), "the batch has only three records");
     assert!(queue.rejected().fail_invalid_records(&blamed(1)));
-    assert!(answers[1].try_recv().unwrap().is_err());
+    assert!(answers[1].try_result().unwrap().is_err());
     let again = queue.send(&rules(identity)).unwrap();
     let header = BatchHeader::parse(&again).unwrap();
     assert_eq!((header.count, header.base_sequence), (2, Some(0)));
     queue.acknowledge(Some(Offset(5)), Instant::now());
-    let offsets = [0, 2].map(|at: usize| answers[at].try_recv().unwrap().unwrap().offset);
+    let offsets = [0, 2].map(|at: usize| answers[at].try_result().unwrap().unwrap().offset);
     assert_eq!(offsets, [Some(Offset(5)), Some(Offset(6))]);
     assert!(queue.is_idle());
 }
@@ -320,7 +318,7 @@ fn nothing_is_left_of_a_batch_with_only_invalid_records() {
     queue.push(record, Instant::now());
     queue.send(&rules(None)).unwrap();
     assert!(queue.rejected().fail_invalid_records(&BTreeMap::from([(0, Arc::new(Error::Closed("x")))])));
-    assert!(answer.try_recv().unwrap().is_err());
+    assert!(answer.try_result().unwrap().is_err());
     assert!(queue.is_idle() && queue.ready_at(Duration::ZERO, 1, Instant::now()).is_none());
 }
 
@@ -337,16 +335,16 @@ fn delivery_timeout_starts_when_a_record_is_passed_to_the_producer() {
     queue.rejected().repeat(since + TIMEOUT / 2);
     assert_eq!(queue.expires_at(TIMEOUT), Some(since + TIMEOUT));
     queue.acknowledge(None, since);
-    assert!(answer.try_recv().unwrap().is_ok());
+    assert!(answer.try_result().unwrap().is_ok());
 
     let (second, mut answer) = pending("b");
     let since = second.since;
     queue.push(second, since);
     let error = Arc::new(Error::Closed("x"));
     queue.fail_expired(TIMEOUT, since + TIMEOUT / 2, &error);
-    assert!(answer.try_recv().is_err(), "there is time left");
+    assert!(answer.try_result().is_none(), "there is time left");
     queue.fail_expired(TIMEOUT, since + TIMEOUT, &error);
-    assert!(answer.try_recv().unwrap().is_err());
+    assert!(answer.try_result().unwrap().is_err());
     assert!(queue.is_idle() && queue.expires_at(TIMEOUT).is_none());
 }
 
@@ -383,7 +381,7 @@ fn a_batch_is_closed_before_it_exceeds_its_size() {
 }
 
 /// Returns a queue with one record per batch, which has sent as many as it may after its first acknowledgement.
-fn pipelined(rules: &BatchRules) -> (PartitionQueue, Vec<Answer>, u64) {
+fn pipelined(rules: &BatchRules) -> (PartitionQueue, Vec<Delivery>, u64) {
     let (mut queue, now) = (PartitionQueue::default(), Instant::now());
     let (records, mut answers): (Vec<_>, Vec<_>) = (0..8).map(|_| pending("a")).unzip();
     records.into_iter().for_each(|record| queue.push(record, now));
@@ -418,7 +416,7 @@ fn batches_after_a_failed_one_get_a_new_sequence_unless_they_may_be_written() {
             assert_eq!(queue.settle(PartitionId(0), Instant::now()).is_some(), request == requests);
         }
         queue.fail(&failure(code).error);
-        let errors = answers.iter_mut().filter_map(|answer| answer.try_recv().ok()?.err());
+        let errors = answers.iter_mut().filter_map(|answer| answer.try_result()?.err());
         assert_eq!(errors.filter(|error| matches!(**error, Error::Unconfirmed(_))).count(), unconfirmed);
         assert_eq!(next_batch(&mut queue, &rules), next);
     }

@@ -60,7 +60,7 @@ impl Sender {
                 let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
                 let error = Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source }));
                 let error = last.insert(Arc::new(error));
-                let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
+                pending.ticket.send(Err(Arc::clone(error)));
             }
         }
         if let Some(error) = last.filter(|_| self.scope.is_some()) {
