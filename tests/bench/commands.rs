@@ -20,7 +20,7 @@ use crate::table::{Figure, Table};
 /// Topics in the list, and groups whose lag is asked for.
 const MANY: usize = 1_000;
 
-/// Partitions in which each group has committed.
+/// Partitions of each topic.
 const PARTITIONS: i32 = 10;
 
 /// Bytes of a record's value.
@@ -154,20 +154,27 @@ impl Bench<'_> {
     }
 
     fn list(&self, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
-        let mut programs = self.programs(
-            "topic list -b {servers}",
-            Some("-L -b {servers}"),
-            Some("--bootstrap-server {servers} --list"),
-        );
-        // `kafka-topics` needs seconds to start, so it runs less often.
-        let (quick, slow) = programs.split_at_mut(if self.kcat.is_some() { 2 } else { 1 });
-        run_in_turns(quick, SHORT_RUNS)?;
-        run_in_turns(slow, LONG_RUNS)?;
-        for program in &mut programs {
-            note(program.name, Figure::millis(format!("list {MANY} topics"), median(&mut program.took)));
+        for (what, kr, kcat, topics) in [
+            ("topics", "topic list", "-L", Some("--bootstrap-server {servers} --list")),
+            ("partitions", "partition list", "-L", None),
+            ("partitions as JSON", "partition list -o json", "-L -J", None),
+        ] {
+            let [kr, kcat] = [kr, kcat].map(|words| format!("{words} -b {{servers}}"));
+            let mut programs = self.programs(&kr, Some(&kcat), topics);
+            // `kafka-topics` needs seconds to start, so it runs less often.
+            let (quick, slow) = programs.split_at_mut(if self.kcat.is_some() { 2 } else { 1 });
+            run_in_turns(quick, SHORT_RUNS)?;
+            run_in_turns(slow, LONG_RUNS)?;
+            for program in &mut programs {
+                note(
+                    program.name,
+                    Figure::millis(format!("list {MANY} x {PARTITIONS}: {what}"), median(&mut program.took)),
+                );
+            }
+            let memory =
+                Figure::megabytes(format!("memory to list {what}"), peak(&mut programs[0].command())?);
+            note(self.name, if topics.is_some() { memory.at_most(MEMORY) } else { memory });
         }
-        let memory = peak(&mut programs[0].command())?;
-        note(self.name, Figure::megabytes("memory to list them", memory).at_most(MEMORY));
         Ok(())
     }
 
@@ -177,7 +184,7 @@ impl Bench<'_> {
         let name = format!("lag of {MANY} groups in {PARTITIONS} partitions each");
         note(self.name, Figure::millis(name, median(&mut programs[0].took)));
         let questions = max_requests(programs[0].command())?;
-        note(self.name, Figure::count("requests per broker for the lag", questions).at_most(2.0));
+        note(self.name, Figure::count("requests per broker for the lag", questions).at_most(3.0));
         let memory = peak(&mut programs[0].command())?;
         note(self.name, Figure::megabytes("memory for the lag", memory).at_most(MEMORY));
         Ok(())
@@ -223,7 +230,7 @@ impl Bench<'_> {
     }
 }
 
-/// Number of requests for the lag itself (committed offsets, log end offsets) that the busiest broker receives.
+/// Number of requests for the lag itself (committed offsets, log start and end offsets) that the busiest broker receives.
 fn max_requests(mut command: Command) -> Result<u64, String> {
     let output = command.arg("-v").stderr(Stdio::piped()).output().map_err(|error| error.to_string())?;
     let log = String::from_utf8_lossy(&output.stderr);
@@ -231,7 +238,7 @@ fn max_requests(mut command: Command) -> Result<u64, String> {
     for line in log.lines().filter(|line| line.contains("send broker=")) {
         let word = |name: &str| line.split(' ').find_map(|word| word.strip_prefix(name));
         let api = word("api=").unwrap_or_default().trim_matches('"');
-        if !matches!(api, "ApiVersions" | "DescribeCluster" | "ListGroups" | "Metadata") {
+        if !matches!(api, "ApiVersions" | "DescribeAcls" | "ListGroups" | "Metadata") {
             *by_broker.entry(word("broker=").unwrap_or_default()).or_default() += 1;
         }
     }
@@ -245,7 +252,8 @@ async fn create_topics(client: &Client) -> Result<(), String> {
         replication_factor: Some(3),
         ..NewTopic::default()
     };
-    let mut topics: Vec<NewTopic> = (0..MANY).map(|number| topic(format!("topic-{number}"), 1)).collect();
+    let mut topics: Vec<NewTopic> =
+        (0..MANY).map(|number| topic(format!("topic-{number}"), PARTITIONS)).collect();
     topics.extend([topic("lagging".to_owned(), PARTITIONS), topic("records".to_owned(), 3)]);
     for (_, result) in client.create_topics(&topics, false).await.map_err(|error| error.to_string())? {
         result.map_err(|error| error.to_string())?;

@@ -41,6 +41,13 @@ pub async fn measure(system: &System, client: &Path, options: &Options) -> Resul
     for bytes in ["1000", "200"] {
         let rate = RATE_MEGABYTES / time("rate", &[bytes]).await?.as_secs_f64();
         figures.push(Figure::rate(format!("franz-go: produce {bytes}-byte records"), rate));
+        if matches!(system, System::Kr { .. }) {
+            let limit = RATE_MEGABYTES / time_of_sink(client, bytes, &options.dir).await?.as_secs_f64();
+            figures.push(Figure::rate(
+                format!("franz-go: limit for {bytes}-byte records in three files"),
+                limit,
+            ));
+        }
     }
     if matches!(system, System::Kr { .. }) {
         let running = start().await?;
@@ -60,6 +67,13 @@ async fn first_record(system: &System, client: &Path, options: &Options) -> Resu
     let time = client.line().await.map(|_| running.began.elapsed());
     running.down().await;
     time
+}
+
+/// Returns the time of the same writes to a server that only checks each batch and appends it to three files.
+async fn time_of_sink(client: &Path, bytes: &str, dir: &Path) -> Result<Duration, String> {
+    let files = tempfile::tempdir_in(dir).map_err(|error| error.to_string())?;
+    let mut sink = GoClient::start(client, &["sink", &files.path().to_string_lossy()])?;
+    GoClient::start(client, &["rate", &sink.line().await?, bytes])?.time().await
 }
 
 /// Kills a leader just after heavy writes, and returns the longest time without an acknowledgement.

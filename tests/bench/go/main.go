@@ -1,9 +1,10 @@
 // Load generator and peer of `kr-bench --only peer`: franz-go as the client, and kfake as a cluster.
 //
 //	bench serve PORT             runs kfake with three brokers until it is killed
+//	bench sink DIRECTORY         prints an address, and appends the batches that arrive there to three files
 //	bench first BOOTSTRAP        prints "waiting", then "done" after the first acknowledged record
 //	bench latency BOOTSTRAP      prints the median time of one write, in nanoseconds
-//	bench rate BOOTSTRAP BYTES   prints the time to write 400 MB in records of that size, in nanoseconds
+//	bench rate BOOTSTRAP BYTES   prints the time to write 400 MB in records of that size after a warm-up, in nanoseconds
 //	bench create BOOTSTRAP       prints the time to create 10,000 partitions, in nanoseconds
 //	bench silence BOOTSTRAP      prints the leader of a partition, writes to it for two seconds, and prints the longest
 //	                             time without an acknowledgement, in nanoseconds
@@ -28,14 +29,15 @@ import (
 )
 
 const (
-	replicas  = 3
-	rateBytes = 400_000_000
-	retry     = 500 * time.Microsecond
+	replicas       = 3
+	rateBytes      = 400_000_000
+	ratePartitions = 6
+	retry          = 500 * time.Microsecond
 )
 
 func main() {
 	if len(os.Args) < 3 {
-		log.Fatal("usage: bench serve|first|latency|rate|create|silence ADDRESS [BYTES]")
+		log.Fatal("usage: bench serve|sink|first|latency|rate|create|silence ADDRESS [BYTES]")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -45,6 +47,8 @@ func main() {
 		must(kfake.NewCluster(kfake.Ports(port, port+1, port+2)))
 		fmt.Println("ready")
 		select {}
+	case "sink":
+		sink(address)
 	case "first":
 		first(ctx, address)
 	case "latency":
@@ -128,14 +132,16 @@ func latency(ctx context.Context, client *kgo.Client) time.Duration {
 
 func rate(ctx context.Context, client *kgo.Client, size int) time.Duration {
 	topic := fmt.Sprint("peer-rate-", size)
-	create(ctx, client, topic, 6)
+	create(ctx, client, topic, ratePartitions)
 	value := make([]byte, size)
-	write(ctx, client, topic, value)
-	began := time.Now()
-	for range rateBytes / size {
-		client.Produce(ctx, &kgo.Record{Topic: topic, Value: value}, func(record *kgo.Record, err error) { must(record, err) })
+	var began time.Time
+	for _, bytes := range []int{rateBytes / 4, rateBytes} {
+		began = time.Now()
+		for range bytes / size {
+			client.Produce(ctx, &kgo.Record{Topic: topic, Value: value}, func(record *kgo.Record, err error) { must(record, err) })
+		}
+		must(0, client.Flush(ctx))
 	}
-	must(0, client.Flush(ctx))
 	return time.Since(began)
 }
 
