@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 
 use kr_client::journal::Journal;
 use kr_client::login_history::LoginHistory;
-use kr_client::options::{Deadline, Tunnel};
+use kr_client::options::{Deadline, Needs, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
 use kr_kafka::properties::Properties;
@@ -72,6 +72,8 @@ pub struct Context {
     pub(crate) migration_folder: Option<std::path::PathBuf>,
     /// Rights that the command needs.
     pub(crate) rights: Rights,
+    /// Connections and requests that the client starts early.
+    pub(crate) needs: Needs,
     /// Progress of the running step of an operation.
     step_progress: Option<Progress>,
     /// Names that do not exist in the cluster.
@@ -123,6 +125,7 @@ impl Context {
             dev_cluster: OnceLock::new(),
             migration_folder: None,
             rights: Rights::default(),
+            needs: Needs::default(),
             step_progress: None,
             unknown: Vec::new(),
             last_incomplete: Vec::new(),
@@ -143,7 +146,10 @@ impl Context {
         if let Some(client) = &self.client {
             return Ok(client.clone());
         }
-        let options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
+        let mut options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
+        if !options.controllers {
+            options.needs = self.needs;
+        }
         let client = Client::connect(options).await.map_err(|error| self.unreachable(error))?;
         self.client = Some(client.clone());
         Ok(client)

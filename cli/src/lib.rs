@@ -25,6 +25,7 @@ pub mod input;
 pub mod io;
 pub mod journal;
 mod kafka_scripts;
+mod needs;
 pub mod output;
 mod output_schema;
 pub mod progress;
@@ -148,6 +149,7 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
                 if let Some(interval) = watch_option::interval(matches) {
                     return watch::run(matches, interval, &mut context).await;
                 }
+                context.needs = needs::of(matches);
                 let outcome = commands::run(command, &mut context).await;
                 suggest::names(outcome, &mut context).await
             });

@@ -1,6 +1,7 @@
 //! `kr explain`: shows the causes of problems that concern one partition, topic, group or broker, or all causes.
 
 use kr_client::admin::TopicPartition;
+use kr_health::collect::GroupSurvey;
 use kr_health::{Cause, Data, Facts, Subject, diagnose};
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::shell::operand;
@@ -49,6 +50,17 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let Reading { mut facts, gaps } = Reading::of(&client, &wanted).await?;
     let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
+    // One look can fall between two rebalances, so the group that the user asks about is watched even if it seems well.
+    if let Some(group) = facts
+        .groups
+        .iter_mut()
+        .find(|group| Some(&*group.id) == args.name.as_deref() && group.problem.is_none())
+    {
+        let silent = facts.unreachable.keys().copied().collect();
+        if let Some(watched) = GroupSurvey::new(&client, &silent).watch_one(&group.id).await? {
+            *group = watched.into();
+        }
+    }
     let unknown = args.name.as_deref().filter(|_| subjects.as_ref().is_some_and(Vec::is_empty));
     // A group is not listed while it has no coordinator.
     facts.unread_groups.extend(unknown.map(Into::into));

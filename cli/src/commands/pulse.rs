@@ -156,9 +156,7 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
     if let Some(address) = &args.listen {
         return serve::run(address, PollOptions { adviser: context.adviser(), ..options }, context).await;
     }
-    // This returns an error if the cluster is unavailable. The poller would retry forever.
-    let client = context.client().await?;
-    let cluster = once::read(&client, options).await?;
+    let cluster = once::read(context, options).await?;
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),

@@ -23,6 +23,9 @@ mod regex;
 mod rehearse;
 mod resend;
 mod review;
+// Other systems deliver loopback data with a delay, so that a step could end too early.
+#[cfg(target_os = "linux")]
+mod round_trips;
 mod run;
 mod running;
 mod saved_plans;

@@ -32,8 +32,6 @@ const SLOW_HEAD_START: Duration = Duration::from_millis(250);
 ///
 /// Without SASL, ApiVersions and Metadata are sent together, so that the client is ready after one round trip.
 pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
-    // An error in the client's own stores or credentials affects all brokers.
-    options.prepare_security()?;
     let is_quick = options.security.protocol() == SecurityProtocol::Plaintext && options.tunnel.is_direct();
     let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
     let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), TaskSet::new());

@@ -29,6 +29,7 @@ pub mod error;
 mod fetch;
 pub mod file_lock;
 pub mod group;
+mod head_start;
 pub mod journal;
 pub mod login_history;
 mod metadata_request;
@@ -56,6 +57,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use kr_wire::ids::NodeId;
+use tokio::sync::Semaphore;
 
 use cluster_view::ClusterView;
 use pool::{ConnectionUse, Pool};
@@ -94,7 +96,10 @@ struct Inner {
     pool: Pool,
     view: Mutex<ClusterView>,
     coordinators: Mutex<BTreeMap<(CoordinatorKind, String), NodeId>>,
+    /// Single permit to look up coordinators.
+    lookup_turn: Semaphore,
     visibility: Mutex<admin::Visibility>,
+    early_progress: Mutex<Option<head_start::EarlyProgress>>,
 }
 
 impl Inner {
@@ -108,19 +113,14 @@ impl Client {
     ///
     /// Fails with [`Error::NoBroker`] if none can be reached, without retries.
     pub async fn connect(options: Options) -> Result<Self, Error> {
-        let (connection, metadata) = bootstrap::bootstrap(&options).await?;
-        let mut view = ClusterView::default();
-        view.update(&metadata, false);
-        let pool = Pool::default();
-        pool.adopt(connection, ConnectionUse::Control);
-        let inner = Inner {
-            options,
-            pool,
-            view: Mutex::new(view),
-            coordinators: Mutex::default(),
-            visibility: Mutex::default(),
-        };
-        Ok(Self { inner: Arc::new(inner) })
+        let client = Self::unconnected(options)?;
+        client.start_before_bootstrap();
+        let (connection, metadata) = bootstrap::bootstrap(client.options()).await?;
+        let address = connection.address().clone();
+        client.view().update(&metadata, false);
+        client.inner.pool.adopt(connection, ConnectionUse::Control);
+        client.start_after_bootstrap(address);
+        Ok(client)
     }
 
     /// Creates a client without connecting to a cluster. Can be used only with [`Route::At`], which needs no metadata,
@@ -135,7 +135,9 @@ impl Client {
             pool: Pool::default(),
             view,
             coordinators: Mutex::default(),
+            lookup_turn: Semaphore::new(1),
             visibility: Mutex::default(),
+            early_progress: Mutex::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
     }

@@ -6,7 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use kr_client::admin::{ConsumedPartitions, OffsetSpec, Position, Positions, Subscription, TopicPartition};
+use kr_client::admin::{
+    Bounds, ConsumedPartitions, Listing, OffsetSpec, Position, Positions, Subscription, TopicPartition,
+};
 use kr_collections::CollectMap as _;
 use kr_ops::group::record_times::record_times;
 use kr_wire::fetch::IsolationLevel;
@@ -235,7 +237,7 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
     let is_wanted = |(_, found): &(_, ConsumedPartitions)| !found.is_empty() || !args.pick.names.is_empty();
     let consumed = consumed.into_iter().filter(is_wanted).collect_map();
     let shows_time = args.time || context.view.asks_for(TIME_NAMES);
-    let groups = client.positions(consumed, shows_time).await;
+    let groups = client.positions(consumed, if shows_time { Bounds::All } else { Bounds::OfLag }).await;
     let times = if shows_time { Times::look_up(&client, &groups).await } else { Times::default() };
     for (group, positions) in groups {
         let lag = group_lag(group, &positions, &times);
@@ -311,7 +313,13 @@ async fn subscriptions(
             true => Pattern::All,
             false => args.pick.pattern(context)?,
         };
-        let (mut listed, failed) = client.list_groups().await?;
+        // All groups together read most topics.
+        let topics = async {
+            if args.pick.names.is_empty() && args.topics.is_empty() {
+                _ = tokio::join!(client.visible_topics(), client.check_rights_to(Listing::CommittedOffsets));
+            }
+        };
+        let (mut listed, failed) = tokio::join!(client.list_groups(), topics).0?;
         failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
         listed.retain(|group| pattern.matches(&group.id));
         let groups = client.subscriptions(&listed).await;

@@ -3,6 +3,7 @@
 //! Brokers before 2.6 do not include the states in the list. A filter by state then requires a description of each
 //! group. Topics and lag are requested only if a filter needs them.
 
+use kr_client::admin::Bounds;
 use kr_client::admin::GroupListing;
 use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
@@ -151,8 +152,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         None => Pattern::All,
     };
     let client = context.client().await?;
-    let (groups, failed) = client.list_groups().await?;
-    let leaderless = leaderless(&client).await;
+    let (listed, leaderless) = tokio::join!(client.list_groups(), leaderless(&client));
+    let (groups, failed) = listed?;
     let mut rows: Vec<GroupRow> =
         groups.into_iter().map(GroupRow::of).filter(|row| args.may_match(row, &pattern)).collect();
     let mut failures: Vec<Failure> =
@@ -215,7 +216,7 @@ async fn learn_lag(
     let consumed =
         client.consumed_partitions(&subscriptions, topic.as_ref().map(std::slice::from_ref)).await?;
     let consumed = successes(consumed, failures).into_iter().collect_map();
-    let positions = client.positions(consumed, false).await;
+    let positions = client.positions(consumed, Bounds::OfLag).await;
     rows.retain_mut(|row| {
         let Some(positions) = positions.get(&row.group) else { return topic.is_none() };
         row.total = positions.iter().collect();

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
+use kr_client::admin::{Bounds, ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::group::topics::{self, TopicChoice};
@@ -126,7 +126,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     }
     let partitions: ConsumedPartitions =
         committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
-    let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), true).await;
+    let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
     let mut spans = Vec::new();
     for (topic_partition, position) in found.into_values().flatten() {
         let at = committed.get(&topic_partition).copied().unwrap_or_default();

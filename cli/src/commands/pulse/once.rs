@@ -15,9 +15,11 @@ use kr_monitor::snapshot::{Broker, Observation, ObservedValue, Search, Source, T
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
 use crate::commands::prelude::*;
+use crate::context::Context;
 
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);
@@ -27,22 +29,43 @@ const SECOND_TRY: Duration = Duration::from_secs(3);
 const SEARCH_WAIT: Duration = Duration::from_secs(16);
 
 /// Returns the state with everything that alarms depend on.
-pub(super) async fn read(client: &Client, options: PollOptions) -> Result<ClusterState, CliError> {
-    let (cluster, _) =
-        tokio::join!(poll_until_complete(options, client.options().timeout), client.catch_up(&[]));
+pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
+    options.client.needs.brokers = true;
+    let time_limit = options.client.timeout;
+    // Tasks end when this set is dropped.
+    let mut groups = JoinSet::new();
+    let current = async {
+        // This fails if the cluster is unavailable. The poller would retry forever.
+        let client = context.client().await?;
+        client.catch_up(&[]).await;
+        let (shape, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
+        // The groups take the most round trips. Their search starts now, and counts if all brokers turn out to answer.
+        if let Ok(shape) = &shape {
+            let (client, brokers) = (client.clone(), shape.brokers.clone());
+            groups.spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
+        }
+        diagnosis::hidden(&client).await;
+        Ok::<_, CliError>((client, shape.ok().map(|shape| in_service(&shape.brokers))))
+    };
+    let polled = async { Ok(poll_until_complete(options, time_limit).await) };
+    let ((client, brokers), cluster) = tokio::try_join!(biased; current, polled)?;
     let mut cluster = cluster?;
-    if client.outdated().is_none() {
-        replace_if_outdated(client, &mut cluster).await?;
+    if brokers != Some(in_service(cluster.brokers())) {
+        groups.shutdown().await;
+        if client.outdated().is_none() {
+            replace_if_outdated(&client, &mut cluster).await?;
+        }
     }
-    search(client, &mut cluster).await;
+    search(&client, &mut cluster, groups).await;
     Ok(cluster)
+}
+
+fn in_service(brokers: &[Broker]) -> Vec<NodeId> {
+    brokers.iter().filter(|broker| !broker.is_fenced).map(|broker| broker.id).collect()
 }
 
 /// Asks the broker that the client has found to be up to date. The polls may have used one that is cut off.
 async fn replace_if_outdated(client: &Client, cluster: &mut ClusterState) -> Result<(), CliError> {
-    let in_service = |brokers: &[Broker]| -> Vec<NodeId> {
-        brokers.iter().filter(|broker| !broker.is_fenced).map(|broker| broker.id).collect()
-    };
     let current = requests::cluster(client, cluster.brokers()).await?;
     if in_service(&current.brokers) != in_service(cluster.brokers()) {
         let (topics, _) =
@@ -55,7 +78,7 @@ async fn replace_if_outdated(client: &Client, cluster: &mut ClusterState) -> Res
 }
 
 /// Adds the results of the polls that the screen takes in turns, for all partitions, groups and nodes at once.
-async fn search(client: &Client, cluster: &mut ClusterState) {
+async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: JoinSet<[Observation; 3]>) {
     let ids = cluster.brokers().iter().map(|broker| broker.id);
     let silent: BTreeSet<NodeId> =
         ids.filter(|id| !cluster.pulses.contains_key(id) || cluster.is_silent(*id)).collect();
@@ -63,11 +86,20 @@ async fn search(client: &Client, cluster: &mut ClusterState) {
     let mut nodes = NodeRequest::of(&cluster.facts());
     nodes.disks_of.retain(|id| !silent.contains(id));
     nodes.configs_of.retain(|id| !silent.contains(id));
+    let groups = async {
+        if in_service(cluster.brokers()).iter().any(|id| silent.contains(id)) {
+            early_groups.shutdown().await;
+        }
+        match early_groups.join_next().await {
+            Some(Ok(groups)) => groups,
+            _ => diagnosis::all_groups(client, cluster.brokers(), &silent).await,
+        }
+    };
     let (hidden, nodes, transactions, groups) = tokio::join!(
         diagnosis::hidden(client),
         diagnosis::nodes(client, &nodes),
         timeout(client.patience(SEARCH_WAIT), diagnosis::transactions(client, &topics, &silent)),
-        diagnosis::all_groups(client, cluster.brokers(), &silent),
+        groups,
     );
     let late = UnknownReason::Unreachable("the search did not end in time".into());
     cluster.diagnosis.transactions = Search { found: Vec::new(), gap: Some(late) };

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{GroupListing, Position, Positions, TopicPartition};
+use kr_client::admin::{Bounds, GroupListing, Position, Positions, TopicPartition};
 use kr_collections::CollectMap as _;
 use kr_ops::topic::readers::readers;
 use kr_wire::ids::PartitionId;
@@ -119,7 +119,7 @@ pub async fn rows(
     let groups: Vec<GroupListing> = readers.iter().map(|reader| reader.group.clone()).collect();
     let consumed: BTreeMap<_, _> =
         readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect_map();
-    let positions = client.positions(consumed, false).await;
+    let positions = client.positions(consumed, Bounds::OfLag).await;
     let mut by_topic: BTreeMap<&str, Vec<TopicGroupRow>> = BTreeMap::new();
     for group in &groups {
         let Some(positions) = positions.get(&group.id) else { continue };

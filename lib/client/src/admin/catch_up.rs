@@ -9,6 +9,7 @@ use std::time::Duration;
 use kr_wire::ids::Offset;
 use tokio::time::{sleep, timeout};
 
+use super::QuorumStatus;
 use crate::error::{Error, ErrorClass};
 use crate::metadata_request::Topics;
 use crate::options::Address;
@@ -24,6 +25,22 @@ const SEARCH_WITHIN: Duration = Duration::from_secs(4);
 
 /// Interval between two requests.
 const ASK_EVERY: Duration = Duration::from_millis(10);
+
+/// State of the quorum as seen through a broker, with the metadata that this broker had applied at about that time.
+#[derive(Debug)]
+pub struct BrokerProgress {
+    /// Answer of the active controller.
+    pub quorum: QuorumStatus,
+    /// Offset of the last applied record, if the broker has reported it.
+    applied: Option<i64>,
+}
+
+impl BrokerProgress {
+    /// Returns true if the broker is known to have applied the metadata below an offset.
+    pub fn has_applied(&self, end: Offset) -> bool {
+        self.applied.is_some_and(|applied| applied.saturating_add(1) >= end.0)
+    }
+}
 
 impl Client {
     /// Selects a broker that is up to date for all later requests that any broker can answer. Then waits until the brokers
@@ -78,9 +95,12 @@ impl Client {
 
     /// Completes when the broker at this address is up to date, as far as this user can find out.
     async fn check_broker(&self, address: &Address) -> Result<BrokerMetadata, Error> {
-        let route = Route::At(address);
-        let committed = match self.describe_quorum_now(route).await {
-            Ok(quorum) => quorum.high_watermark,
+        let progress = match self.take_early_progress().await {
+            Some(progress) => progress,
+            None => self.request_progress(address).await,
+        };
+        let progress = match progress {
+            Ok(progress) => progress,
             Err(error) => {
                 return match error.class() {
                     ErrorClass::Unreachable | ErrorClass::TimedOut | ErrorClass::Temporary => Err(error),
@@ -90,9 +110,19 @@ impl Client {
                 };
             }
         };
-        let Some(committed) = committed else { return Ok(BrokerMetadata::Connected) };
-        self.wait_for_metadata(route, committed).await?;
+        let Some(committed) = progress.quorum.high_watermark else { return Ok(BrokerMetadata::Connected) };
+        if !progress.has_applied(committed) {
+            self.wait_for_metadata(Route::At(address), committed).await?;
+        }
         Ok(BrokerMetadata::Applied(committed))
+    }
+
+    /// Asks a broker for the quorum and for its own progress, both at once.
+    pub(crate) async fn request_progress(&self, address: &Address) -> Result<BrokerProgress, Error> {
+        let route = Route::At(address);
+        let (quorum, versions) =
+            tokio::try_join!(self.describe_quorum_now(route), self.node_versions_now(route))?;
+        Ok(BrokerProgress { quorum, applied: versions.applied_offset() })
     }
 
     async fn wait_for_metadata(&self, route: Route<'_>, committed: Offset) -> Result<(), Error> {

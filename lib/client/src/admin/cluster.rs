@@ -70,6 +70,14 @@ impl Client {
         })
     }
 
+    /// Returns the broker that is most likely to answer at once.
+    pub fn nearest_broker(&self) -> Option<NodeId> {
+        let (addresses, view) = (self.addresses_to_ask(ConnectionUse::Control, None), self.view());
+        addresses
+            .iter()
+            .find_map(|address| Some(view.brokers().find(|broker| broker.address == *address)?.id))
+    }
+
     /// Returns the API versions and features that a node reports.
     pub async fn node_versions(&self, route: Route<'_>) -> Result<NodeVersions, Error> {
         let connection = self.reach(route, ConnectionUse::Control).await?;

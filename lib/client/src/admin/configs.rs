@@ -14,7 +14,7 @@ use kr_wire::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
 
-use super::{check_code, wire_text};
+use super::{all_results, check_code, wire_text};
 use crate::Client;
 use crate::attempt::Attempt;
 use crate::error::Error;
@@ -22,6 +22,9 @@ use crate::routing::Route;
 
 /// Maximum number of resources per request. With synonyms and documentation, a topic adds about 20 KB to the response.
 const RESOURCES_PER_REQUEST: usize = 500;
+
+/// Maximum number of concurrent requests. Those to one broker wait for each other, within their timeouts.
+const REQUESTS_AT_ONCE: usize = 8;
 
 /// Resource with configs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -170,38 +173,14 @@ impl Client {
         detail: ConfigDetail,
     ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
         let mut described = BTreeMap::new();
-        for (route, targets) in by_route(targets) {
-            let what = match targets.as_slice() {
-                [one] => format!("describe the configs of {one}"),
-                many => format!("describe the configs of {} resources", many.len()),
-            };
-            let resources: Vec<DescribeConfigsResource> =
-                targets.iter().map(|target| resource(target, detail)).collect();
-            let build = |version| {
-                DescribeConfigsRequest::default()
-                    .with_resources(resources.clone())
-                    .with_include_synonyms(detail.synonyms)
-                    .with_include_documentation(detail.documentation && version >= 3)
-            };
-            // Temporary errors are retried only if there is a single resource.
-            let check = |response: &DescribeConfigsResponse| match response.results.as_slice() {
-                [one] => check_code(what.clone(), one.error_code, one.error_message.as_ref()),
-                _ => Ok(()),
-            };
-            let answered = self.request(route, &what, build, check).await;
-            let answer = match (answered, targets.as_slice()) {
-                (Err(error), [one]) => {
-                    described.insert((*one).clone(), Err(error));
-                    continue;
-                }
-                (answered, _) => answered?,
-            };
-            let asked: BTreeMap<_, _> =
-                targets.iter().map(|target| (target.resource(), *target)).collect_map();
-            for result in answer.response.results {
-                let key = (result.resource_type, result.resource_name.as_str().to_owned());
-                let Some(target) = asked.get(&key) else { continue };
-                described.insert((*target).clone(), entries(target, result));
+        for requests in by_route(targets).chunks(REQUESTS_AT_ONCE) {
+            let asked = requests.iter().map(|(route, targets)| {
+                let (client, route, targets) =
+                    (self.clone(), *route, Vec::from_iter(targets.iter().copied().cloned()));
+                async move { client.describe_configs_at(route, targets, detail).await }
+            });
+            for answer in all_results(asked.collect()).await {
+                described.extend(answer?);
             }
         }
         let result = |target: &ConfigTarget| {
@@ -210,6 +189,41 @@ impl Client {
         let results: ConfigResult<Vec<ConfigEntry>> = targets.iter().map(result).collect();
         self.note_denials("configs", results.iter().map(|(_, result)| result));
         Ok(results)
+    }
+
+    async fn describe_configs_at(
+        &self,
+        route: Route<'_>,
+        targets: Vec<ConfigTarget>,
+        detail: ConfigDetail,
+    ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
+        let what = match targets.as_slice() {
+            [one] => format!("describe the configs of {one}"),
+            many => format!("describe the configs of {} resources", many.len()),
+        };
+        let resources: Vec<DescribeConfigsResource> =
+            targets.iter().map(|target| resource(target, detail)).collect();
+        let build = |version| {
+            DescribeConfigsRequest::default()
+                .with_resources(resources.clone())
+                .with_include_synonyms(detail.synonyms)
+                .with_include_documentation(detail.documentation && version >= 3)
+        };
+        // Temporary errors are retried only if there is a single resource.
+        let check = |response: &DescribeConfigsResponse| match response.results.as_slice() {
+            [one] => check_code(what.clone(), one.error_code, one.error_message.as_ref()),
+            _ => Ok(()),
+        };
+        let answer = match (self.request(route, &what, build, check).await, targets.as_slice()) {
+            (Err(error), [one]) => return Ok(vec![(one.clone(), Err(error))]),
+            (answered, _) => answered?,
+        };
+        let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), target)).collect_map();
+        let described = answer.response.results.into_iter().filter_map(|result| {
+            let target = *asked.get(&(result.resource_type, result.resource_name.as_str().to_owned()))?;
+            Some((target.clone(), entries(target, result)))
+        });
+        Ok(described.collect())
     }
 }
 

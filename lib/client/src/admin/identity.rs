@@ -18,7 +18,7 @@ use crate::pool::ConnectionUse;
 use crate::routing::Route;
 use crate::{BoxFuture, Client};
 
-/// Maximum time to wait for a broker that has just answered another request.
+/// Maximum time to wait for the answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// Start of Kafka's message if a broker is asked for the configs of another one. Hosted services that describe no broker
@@ -50,6 +50,10 @@ impl Client {
 
     /// Returns true if the broker itself answers at its address, or `None` if the response does not show it.
     async fn is_answered_by(&self, id: NodeId) -> Option<bool> {
+        let connection = self.reach(Route::Broker(id), ConnectionUse::Control).await.ok()?;
+        if connection.peer.get() == Some(&id) {
+            return Some(true);
+        }
         let (kind, name) = ConfigTarget::Broker(id).resource();
         let resource = DescribeConfigsResource::default()
             .with_resource_type(kind)
@@ -63,7 +67,7 @@ impl Client {
             return result.error_message?.as_str().contains(OTHER_BROKER).then_some(false);
         }
         let mut values = result.configs.iter().filter_map(|config| config.value.as_ref());
-        values.any(|value| value.as_str() == name).then_some(true)
+        values.any(|value| value.as_str() == name).then(|| *connection.peer.get_or_init(|| id) == id)
     }
 
     /// Returns another broker whose connections look the same to the server. With TLS, they also differ in the advertised

@@ -103,8 +103,11 @@ impl Client {
             let denied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0;
             check_code(what.clone(), if response.results.is_empty() { denied } else { 0 }, None)
         };
-        let answer = self.request(Route::Broker(broker), &what, build, check).await?;
-        self.check_identity(broker).await?;
+        // The short request comes first, so that its timeout does not include the long one.
+        let identity = async { Ok(self.check_identity(broker).await) };
+        let (identity, answer) =
+            tokio::try_join!(biased; identity, self.request(Route::Broker(broker), &what, build, check))?;
+        identity?;
         let dir = |result: kr_wire::messages::describe_log_dirs_response::DescribeLogDirsResult| {
             let path = result.log_dir.as_str().to_owned();
             let failure =

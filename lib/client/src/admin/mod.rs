@@ -42,14 +42,15 @@ pub use crate::topic_partition::TopicPartition;
 pub use acls::{AclFilter, AclResults, PatternFilter};
 pub use alter_configs::{AlteredConfigs, ConfigEdit, ConfigOp, list_items};
 pub use authorized::AuthorizedOperations;
+pub use catch_up::BrokerProgress;
 pub use cluster::{ClusterInfo, ClusterNode};
 pub use configs::{ConfigDetail, ConfigEntry, ConfigResult, ConfigSource, ConfigSynonym, ConfigTarget};
 pub use epoch_history::{EpochEnd, EpochHistory, EpochStep, EpochWalk};
 pub use features::UpgradeType;
 pub use groups::{
-    CommittedOffset, ConsumedPartitions, GroupDescription, GroupListing, GroupMember, GroupType, LogRange,
-    MemberName, NewOffset, Offsets, Position, Positions, RemovedMember, StreamsMemberTasks, Subscription,
-    Subtopology, TaskId, Tasks, Topology, TotalLag,
+    Bounds, CommittedOffset, ConsumedPartitions, GroupDescription, GroupListing, GroupMember, GroupType,
+    LogRange, MemberName, NewOffset, Offsets, Position, Positions, RemovedMember, StreamsMemberTasks,
+    Subscription, Subtopology, TaskId, Tasks, Topology, TotalLag,
 };
 pub use hanging::{HangReason, OpenTransaction, OpenTransactions, TransactionVerdict};
 pub use kr_kafka::acl::{

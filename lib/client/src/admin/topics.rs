@@ -121,9 +121,8 @@ impl Client {
 
     /// Returns all topics, ascending by name, including internal ones. Records whether some may be hidden.
     pub async fn list_topics(&self) -> Result<Vec<Topic>, Error> {
-        let topics = self.visible_topics().await?;
-        self.hidden(Listing::Topics).await;
-        Ok(topics)
+        let rights = async { Ok(self.hidden(Listing::Topics).await) };
+        Ok(tokio::try_join!(biased; self.visible_topics(), rights)?.0)
     }
 
     /// Like [`Client::list_topics`], for callers that draw no conclusion from a missing topic.

@@ -10,11 +10,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use kafka_protocol::messages::{DescribeTransactionsRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType, wire_text};
@@ -119,6 +120,8 @@ impl Gap {
 #[derive(Debug, Default)]
 pub(crate) struct Visibility {
     checked: BTreeMap<ResourceType, (Instant, Option<Gap>)>,
+    /// One permit for each type, so that a second caller waits for the result of the first.
+    turns: BTreeMap<ResourceType, Arc<Semaphore>>,
     used: BTreeSet<Listing>,
     /// First denial for each subject and right.
     denied: BTreeMap<(&'static str, String), String>,
@@ -140,12 +143,20 @@ impl Client {
     /// Returns the reason why a listing may be incomplete, or `None` if this user sees all of it.
     pub fn hidden(&self, listing: Listing) -> BoxFuture<'_, Option<Hidden>> {
         Box::pin(async move {
+            self.visibility().used.insert(listing);
+            self.check_rights_to(listing).await
+        })
+    }
+
+    /// Like [`Client::hidden`], but does not record that the listing was used. Lets the check run beside earlier requests.
+    pub fn check_rights_to(&self, listing: Listing) -> BoxFuture<'_, Option<Hidden>> {
+        Box::pin(async move {
             let kind = listing.filtered_by();
-            let known = {
-                let mut visibility = self.visibility();
-                visibility.used.insert(listing);
-                visibility.checked.get(&kind).cloned()
-            };
+            let turn = Arc::clone(
+                self.visibility().turns.entry(kind).or_insert_with(|| Arc::new(Semaphore::new(1))),
+            );
+            let _turn = turn.acquire().await;
+            let known = self.visibility().checked.get(&kind).cloned();
             // A check that failed is repeated at once.
             let is_usable = |(at, gap): &(Instant, Option<Gap>)| {
                 at.elapsed() < RESULT_MAX_AGE && gap.as_ref().is_none_or(|gap| gap.needs.is_some())

@@ -36,6 +36,7 @@ use kr_wire::api::{self, ApiKey};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::{Frame, FrameReader};
 use kr_wire::header::{RequestHeader, decode_response_header};
+use kr_wire::ids::NodeId;
 use kr_wire::message::{self, EncodeError};
 use kr_wire::messages::ApiVersionsResponse;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -89,6 +90,8 @@ pub struct Connection {
     tap: Option<Tap>,
     deadline: Deadline,
     versions: OnceLock<NodeVersions>,
+    /// Broker that has proved to be at the other end.
+    pub(crate) peer: OnceLock<NodeId>,
     /// Time at which the connection must be replaced, because the broker requires a new authentication.
     expires: Option<Instant>,
     reader: JoinHandle<()>,
@@ -209,7 +212,19 @@ impl Connection {
         let (client_id, guard) = (options.client_id.clone(), Arc::clone(&options.guard));
         let (correlation, tap) = (AtomicI32::new(0), options.tap.clone());
         let deadline = options.deadline.clone();
-        Self { shared, queue, correlation, client_id, guard, tap, deadline, versions, expires, reader }
+        Self {
+            shared,
+            queue,
+            correlation,
+            client_id,
+            guard,
+            tap,
+            deadline,
+            versions,
+            peer: OnceLock::new(),
+            expires,
+            reader,
+        }
     }
 
     /// Returns the address of the broker.

@@ -8,7 +8,7 @@ use kr_wire::ids::Offset;
 
 use super::ReadNotice;
 use crate::Client;
-use crate::admin::{OffsetSpec, RetryLimit, TopicPartition};
+use crate::admin::{FoundOffset, OffsetSpec, RetryLimit, TopicPartition};
 use crate::error::Error;
 
 /// Position to start reading a partition at.
@@ -88,6 +88,8 @@ impl LocatedRange {
     }
 }
 
+type FoundOffsets = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;
+
 /// Position to look up for a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Lookup {
@@ -100,10 +102,6 @@ enum Lookup {
 }
 
 impl Lookup {
-    /// All lookups, in their order. The high watermark comes before the last stable offset, so that records that arrive
-    /// in between do not look like an open transaction.
-    const ALL: [Self; 5] = [Self::HighWatermark, Self::End, Self::LogStart, Self::StartTime, Self::StopTime];
-
     /// Returns the position to request, or `None` if the plan does not need it.
     fn spec(self, plan: &ReadPlan, isolation: IsolationLevel) -> Option<OffsetSpec> {
         match (self, plan.start, plan.stop) {
@@ -168,43 +166,59 @@ impl Client {
         isolation: IsolationLevel,
         limit: RetryLimit,
     ) -> BTreeMap<TopicPartition, Result<LocatedRange, Error>> {
-        let mut failed = BTreeMap::new();
-        let mut answers: [BTreeMap<TopicPartition, Offset>; 5] = Default::default();
-        for (lookup, answers) in Lookup::ALL.into_iter().zip(&mut answers) {
-            let left = plans.iter().filter(|plan| !failed.contains_key(&plan.topic_partition));
-            let partitions: Vec<(TopicPartition, OffsetSpec)> = left
-                .filter_map(|plan| Some((plan.topic_partition.clone(), lookup.spec(plan, isolation)?)))
-                .collect();
-            if partitions.is_empty() {
-                continue;
-            }
-            let isolation =
-                if lookup == Lookup::HighWatermark { IsolationLevel::ReadUncommitted } else { isolation };
-            let found = match limit {
-                RetryLimit::Deadline => self.offsets(&partitions, isolation).await,
-                RetryLimit::None => {
-                    let wait = self.options().request_timeout.min(self.options().timeout);
-                    self.ask_leaders(partitions.into_iter().collect(), isolation, wait).await
-                }
-            };
-            for (partition, found) in found {
-                match found {
-                    Ok(found) => answers.extend(found.offset.map(|offset| (partition, offset))),
-                    Err(error) => drop(failed.insert(partition, Err(error))),
-                }
+        let look_up = |lookup, plans| self.look_up_for(lookup, plans, isolation, limit);
+        let all = Vec::from_iter(plans);
+        let (high_watermarks, mut ends, starts) = tokio::join!(
+            biased;
+            look_up(Lookup::HighWatermark, all.clone()),
+            look_up(Lookup::End, all.clone()),
+            look_up(Lookup::LogStart, all)
+        );
+        let offset =
+            |found: &FoundOffsets, plan: &ReadPlan| found.get(&plan.topic_partition)?.as_ref().ok()?.offset;
+        // A retry can change the order of the lookups. Records that arrive in between must not look like an open transaction.
+        let is_held = |plan: &&ReadPlan| {
+            offset(&ends, plan).is_some_and(|end| Some(end) < offset(&high_watermarks, plan))
+        };
+        let held = plans.iter().filter(is_held).collect();
+        ends.extend(look_up(Lookup::End, held).await);
+        // The times come after the ends: if no record is that recent, none before the end may be.
+        let is_available = |plan: &&ReadPlan| ends.get(&plan.topic_partition).is_some_and(Result::is_ok);
+        let available: Vec<_> = plans.iter().filter(is_available).collect();
+        let (at_start, at_stop) =
+            tokio::join!(look_up(Lookup::StartTime, available.clone()), look_up(Lookup::StopTime, available));
+        let answers = [high_watermarks, ends, starts, at_start, at_stop];
+        let located = |plan: &ReadPlan| Ok(span(plan, answers.each_ref().map(|found| offset(found, plan))));
+        let mut spans: BTreeMap<_, _> =
+            plans.iter().map(|plan| (plan.topic_partition.clone(), located(plan))).collect();
+        let results = answers.into_iter().rev().flatten();
+        spans.extend(results.filter_map(|(partition, found)| Some((partition, Err(found.err()?)))));
+        spans
+    }
+
+    /// Looks up one position for the plans that need it.
+    async fn look_up_for(
+        &self,
+        lookup: Lookup,
+        plans: Vec<&ReadPlan>,
+        isolation: IsolationLevel,
+        limit: RetryLimit,
+    ) -> FoundOffsets {
+        let wanted = |plan: &ReadPlan| Some((plan.topic_partition.clone(), lookup.spec(plan, isolation)?));
+        let partitions: Vec<_> = plans.into_iter().filter_map(wanted).collect();
+        let isolation =
+            if lookup == Lookup::HighWatermark { IsolationLevel::ReadUncommitted } else { isolation };
+        match limit {
+            RetryLimit::Deadline => self.offsets(&partitions, isolation).await,
+            RetryLimit::None => {
+                let wait = self.options().request_timeout.min(self.options().timeout);
+                self.ask_leaders(partitions.into_iter().collect(), isolation, wait).await
             }
         }
-        for plan in
-            plans.iter().filter(|plan| !failed.contains_key(&plan.topic_partition)).collect::<Vec<_>>()
-        {
-            let answers = answers.each_ref().map(|answers| answers.get(&plan.topic_partition).copied());
-            failed.insert(plan.topic_partition.clone(), Ok(span(plan, answers)));
-        }
-        failed
     }
 }
 
-/// Combines the results of [`Lookup::ALL`].
+/// Combines the results of each [`Lookup`].
 pub(super) fn span(
     plan: &ReadPlan,
     [high_watermark, end, begin, at_start, at_stop]: [Option<Offset>; 5],

@@ -9,6 +9,7 @@ mod deadline;
 pub mod jaas;
 pub mod kerberos;
 mod login_module;
+mod needs;
 mod node_login;
 pub mod properties;
 pub mod registry;
@@ -28,6 +29,7 @@ use crate::tap::Tap;
 
 pub use address::Address;
 pub use deadline::Deadline;
+pub use needs::Needs;
 pub use node_login::NodeLogin;
 pub use registry::RegistryOptions;
 pub use secret::Secret;
@@ -77,6 +79,8 @@ pub struct Options {
     pub guard: Arc<Guard>,
     /// Listener for all requests.
     pub tap: Option<Tap>,
+    /// Requests and connections to start early.
+    pub needs: Needs,
 }
 
 impl Default for Options {
@@ -101,6 +105,7 @@ impl Default for Options {
             frame_max_bytes: 128 * 1024 * 1024,
             guard: Arc::default(),
             tap: None,
+            needs: Needs::default(),
         }
     }
 }

@@ -77,6 +77,11 @@ impl Tunnel {
         self.rules.is_empty() && self.proxy.is_none()
     }
 
+    /// Returns true if connections may use a proxy.
+    pub(crate) fn has_proxy(&self) -> bool {
+        self.proxy.is_some()
+    }
+
     /// Returns the address to connect to in place of this one. A rule with a port takes precedence over one without,
     /// and a later rule over an earlier one.
     pub fn target(&self, address: &Address) -> Address {

@@ -14,7 +14,7 @@ use crate::{GroupEvidence, GroupObservation, NextRecord, Since};
 use kr_client::Client;
 use kr_client::Error;
 use kr_client::admin::{
-    ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position, Positions, Subscription,
+    Bounds, ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position, Positions,
     TopicPartition,
 };
 use kr_client::cluster_view::Topic;
@@ -47,17 +47,13 @@ pub async fn group_positions(
     if names.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let groups = client.describe_groups(names).await;
-    let subscriptions = groups
-        .iter()
-        .filter_map(|(name, group)| Some((name.clone(), Subscription::from(group.as_ref().ok()?))))
-        .collect_map();
+    let (groups, consumed) = client.describe_consumers(names).await?;
     let has_silent_leader = |partition: &TopicPartition| {
         let leader = client.view().leader(&partition.topic, partition.partition);
         leader.is_some_and(|(leader, _)| silent.contains(&leader))
     };
     let (mut asked, mut skipped) = (BTreeMap::new(), BTreeMap::new());
-    for (name, consumed) in client.consumed_partitions(&subscriptions, None).await? {
+    for (name, consumed) in consumed {
         let unreachable = consumed.map(|consumed| {
             let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
                 consumed.into_iter().partition(|(partition, _)| has_silent_leader(partition));
@@ -66,8 +62,7 @@ pub async fn group_positions(
         });
         skipped.insert(name, unreachable);
     }
-    let mut answered = client.positions(asked, false).await;
-    add_stable_ends(client, &mut answered).await;
+    let mut answered = client.positions(asked, Bounds::OfUnread).await;
     let mut positions = |name: &str| -> Result<Positions, Error> {
         let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
         let unknown = |(partition, committed)| (partition, Position { committed, ..Position::default() });
@@ -78,24 +73,6 @@ pub async fn group_positions(
         (name, group)
     });
     Ok(with_positions.collect_map())
-}
-
-/// Adds the last stable offsets where a group has something to read.
-async fn add_stable_ends(client: &Client, groups: &mut BTreeMap<String, Positions>) {
-    let lagging = groups
-        .values()
-        .flatten()
-        .filter(|(_, position)| position.log.end.is_some() && position.unread() != Some(0));
-    let ends = offsets(
-        client,
-        lagging.map(|(partition, _)| partition).collect(),
-        OffsetSpec::Latest,
-        IsolationLevel::ReadCommitted,
-    )
-    .await;
-    for (partition, position) in groups.values_mut().flatten() {
-        position.log.stable_end = ends.get(partition).copied().flatten();
-    }
 }
 
 /// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::OffsetSpec;
+use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
 use kr_collections::CollectMap as _;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 use tokio::time::{Instant, sleep};
 
 use super::groups::{RecordLookup, add_group_facts, group_positions, offsets, read_next_records};
@@ -25,6 +25,8 @@ const MEMBERS_POLL: Duration = Duration::from_secs(1);
 const POLLED_MAX: usize = 50;
 /// Maximum number of intervals for which a group is watched while its members change.
 const INTERVALS_MAX: usize = 5;
+/// Usual time between two observations that are compared.
+const INTERVAL: Duration = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_abs());
 /// Number of groups in one round of requests.
 const BATCH: usize = 1_000;
 /// Period in which a write makes the lag of a group without members count as growing.
@@ -61,14 +63,23 @@ impl<'a> GroupSurvey<'a> {
         self.watch(first, between).await
     }
 
+    /// Judges one group by several observations. Returns `None` if it cannot be read.
+    pub async fn watch_one(&mut self, id: &str) -> Result<Option<GroupSummary>, Error> {
+        Ok(self.examine(&[id.to_owned()], INTERVAL).await?.first().map(GroupEvidence::summary))
+    }
+
     /// Judges listed groups. Returns at once unless one is rebalancing, or is more than a commit behind.
     pub async fn summarize(&mut self, names: &[String]) -> Result<Vec<GroupSummary>, Error> {
         let (mut summaries, mut suspects) = (Vec::new(), Vec::new());
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
-            suspects.extend(self.take_suspects(&mut seen).await);
+            let lookups = recent_lookups(&seen);
             let mut stopped: Vec<_> = seen.iter_mut().filter(|seen| seen.group.members.is_empty()).collect();
-            read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS }).await;
+            let (recent, ()) = tokio::join!(
+                self.first_offsets(&lookups),
+                read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
+            );
+            suspects.extend(seen.extract_if(.., |seen| is_suspect(seen, &recent[&recent_ms(seen)])));
             let mut cases: Vec<_> = seen
                 .into_iter()
                 .map(|seen| GroupEvidence {
@@ -79,46 +90,23 @@ impl<'a> GroupSurvey<'a> {
             add_group_facts(self.client, &mut cases).await;
             summaries.extend(cases.iter().map(GroupEvidence::summary));
         }
-        let between = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_abs());
-        summaries.extend(self.watch(suspects, between).await?.iter().map(GroupEvidence::summary));
+        summaries.extend(self.watch(suspects, INTERVAL).await?.iter().map(GroupEvidence::summary));
         // These were deleted since they were listed.
         self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
         Ok(summaries)
     }
 
-    /// Removes the groups that one observation cannot clear. The offsets of a moment ago show whether members have committed
-    /// what was due, and whether records still arrive for a group without members.
-    async fn take_suspects(&self, all: &mut Vec<GroupObservation>) -> Vec<GroupObservation> {
-        let moment_ms = |seen: &GroupObservation| match seen.group.members.is_empty() {
-            true => seen.at_ms - WRITTEN_WITHIN_MS,
-            false => seen.at_ms - rarely_committed_within_ms(&seen.group).unwrap_or(COMMITTED_WITHIN_MS),
-        };
-        let mut suspects: Vec<_> = all
-            .extract_if(.., |seen| is_rebalancing(&seen.group.state) || seen.group.state == "NotReady")
-            .collect();
-        for at_ms in all.iter().map(moment_ms).collect::<BTreeSet<i64>>() {
-            let positions =
-                all.iter().filter(|seen| moment_ms(seen) == at_ms).flat_map(|seen| &seen.positions);
-            let lagging =
-                positions.filter(|(_, at)| at.lag() > Some(0)).map(|(partition, _)| partition).collect();
-            let first_since =
-                offsets(self.client, lagging, OffsetSpec::Timestamp(at_ms), IsolationLevel::ReadUncommitted)
-                    .await;
-            suspects.extend(all.extract_if(.., |seen| {
-                if moment_ms(seen) != at_ms {
-                    return false;
-                }
-                let mut lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
-                let first = |partition| first_since.get(partition).copied().flatten();
-                if seen.group.members.is_empty() {
-                    seen.times.written_ms =
-                        lagging.any(|(partition, _)| first(partition).is_some()).then_some(at_ms);
-                    return seen.times.written_ms.is_some();
-                }
-                lagging.any(|(partition, at)| first(partition).is_none_or(|first| at.offset() < Some(first)))
-            }));
+    /// Looks up the first offset since each time in its partitions.
+    async fn first_offsets(
+        &self,
+        lookups: &BTreeMap<i64, BTreeSet<TopicPartition>>,
+    ) -> BTreeMap<i64, FirstOffsets> {
+        let mut found = BTreeMap::new();
+        for (at_ms, partitions) in lookups {
+            let (at, isolation) = (OffsetSpec::Timestamp(*at_ms), IsolationLevel::ReadUncommitted);
+            found.insert(*at_ms, offsets(self.client, partitions.iter().collect(), at, isolation).await);
         }
-        suspects
+        found
     }
 
     async fn watch(
@@ -204,6 +192,43 @@ impl<'a> GroupSurvey<'a> {
         }
         Ok(observed)
     }
+}
+
+/// First offset of each partition since some time; `None` if nothing was written.
+type FirstOffsets = BTreeMap<TopicPartition, Option<Offset>>;
+
+/// Returns the time since which a write to a group without members counts, or before which members should have committed.
+fn recent_ms(seen: &GroupObservation) -> i64 {
+    match seen.group.members.is_empty() {
+        true => seen.at_ms - WRITTEN_WITHIN_MS,
+        false => seen.at_ms - rarely_committed_within_ms(&seen.group).unwrap_or(COMMITTED_WITHIN_MS),
+    }
+}
+
+/// Returns the partitions with lag, by the [`recent_ms`] of their groups.
+fn recent_lookups(all: &[GroupObservation]) -> BTreeMap<i64, BTreeSet<TopicPartition>> {
+    let mut lookups = BTreeMap::<_, BTreeSet<_>>::new();
+    for seen in all {
+        let lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
+        lookups.entry(recent_ms(seen)).or_default().extend(lagging.map(|(partition, _)| partition.clone()));
+    }
+    lookups
+}
+
+/// Returns true if one observation cannot clear a group: it rebalances, its members have not committed what was due, or it
+/// has none while records arrive. The last case is noted in the observation.
+fn is_suspect(seen: &mut GroupObservation, recent: &FirstOffsets) -> bool {
+    if is_rebalancing(&seen.group.state) || seen.group.state == "NotReady" {
+        return true;
+    }
+    let mut lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
+    let first = |partition| recent.get(partition).copied().flatten();
+    if seen.group.members.is_empty() {
+        seen.times.written_ms =
+            lagging.any(|(partition, _)| first(partition).is_some()).then_some(recent_ms(seen));
+        return seen.times.written_ms.is_some();
+    }
+    lagging.any(|(partition, at)| first(partition).is_none_or(|first| at.offset() < Some(first)))
 }
 
 fn is_unsettled(seen: &GroupObservation) -> bool {

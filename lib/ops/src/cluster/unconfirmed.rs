@@ -63,11 +63,19 @@ pub fn outdated(client: &Client) -> Option<Failure> {
 /// Returns a reason to doubt if no controller responds, or if the broker in use lags behind the controllers. Clusters that
 /// do not support the request for the quorum cause no doubt.
 pub async fn without_controller(client: &Client) -> Option<Failure> {
-    match timeout(client.patience(CONTROLLER_WAIT), client.describe_quorum()).await {
-        Ok(Ok(quorum)) if quorum.leader.is_some() => {
+    let quorum = async {
+        match client.take_early_progress().await {
+            Some(Ok(progress)) => Ok((progress.quorum.clone(), Some(progress))),
+            Some(Err(error)) if error.class() == ErrorClass::Denied => Err(error),
+            _ => Ok((client.describe_quorum().await?, None)),
+        }
+    };
+    match timeout(client.patience(CONTROLLER_WAIT), quorum).await {
+        Ok(Ok((quorum, early))) if quorum.leader.is_some() => {
             let settled = Offset(quorum.high_watermark?.0.saturating_sub(IN_TRANSIT));
             let message = "the broker that answered lags behind the controllers: its data may be outdated";
-            let is_current = client.has_applied(Route::Any, settled).await;
+            let is_current = early.is_some_and(|progress| progress.has_applied(settled))
+                || client.has_applied(Route::Any, settled).await;
             return (!is_current).then(|| unconfirmed_failure("quorum", message.to_owned()));
         }
         Ok(Err(error)) if !matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary) => {
@@ -96,15 +104,18 @@ pub async fn versions(
     for id in brokers {
         let client = client.clone();
         asked.spawn(async move {
-            let unanswered = |why, is_wrong_broker| Err(Unanswered { why, is_wrong_broker });
-            let answer = match timeout(wait, client.node_versions_now(Route::Broker(id))).await {
-                Ok(Ok(versions)) => match client.check_identity(id).await {
-                    Ok(()) => Ok(versions),
-                    Err(error) => unanswered(with_causes(&error), true),
-                },
-                Ok(Err(error)) => unanswered(with_causes(&error), false),
-                Err(_) => unanswered(no_answer_within(wait), false),
+            let unanswered = |why, is_wrong_broker| Unanswered { why, is_wrong_broker };
+            let versions = async {
+                match timeout(wait, client.node_versions_now(Route::Broker(id))).await {
+                    Ok(answer) => answer.map_err(|error| unanswered(with_causes(&error), false)),
+                    Err(_) => Err(unanswered(no_answer_within(wait), false)),
+                }
             };
+            let answer = tokio::try_join!(versions, async { Ok(client.check_identity(id).await) }).and_then(
+                |(versions, identity)| {
+                    identity.map(|()| versions).map_err(|error| unanswered(with_causes(&error), true))
+                },
+            );
             (id, answer)
         });
     }

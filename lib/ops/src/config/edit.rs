@@ -95,7 +95,7 @@ pub async fn describe(
     if !targets.contains(&ConfigTarget::BrokerDefault) && !entries.any(lacks_fallback) {
         return Ok(described);
     }
-    let Some(broker) = client.view().brokers().next().map(|broker| broker.id) else { return Ok(described) };
+    let Some(broker) = client.nearest_broker() else { return Ok(described) };
     // If the broker does not respond, these values remain unknown.
     let of_broker = client.describe_all_configs(&[ConfigTarget::Broker(broker)], WITH_SYNONYMS).await;
     let of_broker = of_broker.ok().and_then(|mut found| found.pop()?.1.ok()).unwrap_or_default();

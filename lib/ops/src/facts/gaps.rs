@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::Client;
+use kr_client::admin::Listing;
 use kr_health::Data;
 use kr_health::checks::Check;
 
-use crate::report::Failure;
+use crate::report::{Failure, hidden_failure};
 
 /// Failures to read data. Those with the same data and the same error are counted, because there may be one per topic.
 #[derive(Debug, Default)]
@@ -15,6 +17,20 @@ impl Gaps {
     /// Records a failure that leaves these kinds of data incomplete.
     pub fn add(&mut self, data: &[Data], failure: Failure) {
         self.0.entry((data.to_vec(), failure.name.clone())).or_insert((failure, 0)).1 += 1;
+    }
+
+    /// Records a failure if this user may not see all of a listing.
+    pub(super) async fn note_hidden(&mut self, client: &Client, listing: Listing, data: Data) {
+        if let Some(hidden) = client.hidden(listing).await {
+            self.add(&[data], hidden_failure(&hidden));
+        }
+    }
+
+    /// Adds the failures of requests that have run concurrently.
+    pub(super) fn merge(&mut self, other: Self) {
+        for (kind, (failure, count)) in other.0 {
+            self.0.entry(kind).or_insert((failure, 0)).1 += count;
+        }
     }
 
     /// Returns the data that is incomplete.

@@ -7,11 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
+use kr_client::admin::{ConfigTarget, Listing, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorClass, Route};
 use kr_collections::CollectMap as _;
+use kr_health::BlockingTransaction;
+use kr_health::GroupSummary;
 use kr_health::collect::{self, GroupSurvey, NodeRequest};
+use kr_health::nodes::{NodeFacts, Settings};
 use kr_health::{Data, Facts};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
@@ -20,7 +23,7 @@ use tokio::time::timeout;
 pub use self::gaps::Gaps;
 use crate::cluster::unconfirmed::{self, Unanswered, no_answer_within};
 use crate::error::{Kind, OpsError};
-use crate::report::{Failure, hidden_failure};
+use crate::report::Failure;
 use crate::topic::health::led_by_answering;
 
 /// Maximum time to wait for nodes that may be down.
@@ -71,7 +74,7 @@ impl Reading {
                 .gaps
                 .add(&data, Failure::new("INCOMPLETE", "brokers", "controllers report only the quorum"));
             reading.read_nodes(client).await;
-            reading.read_node_details(client, wanted).await;
+            reading.facts.nodes = node_details(client, wanted, &reading.facts, &mut reading.gaps).await;
         } else {
             Box::pin(reading.read_from_brokers(client, wanted)).await?;
         }
@@ -82,31 +85,37 @@ impl Reading {
     async fn read_from_brokers(&mut self, client: &Client, wanted: &Wanted) -> Result<(), OpsError> {
         // A broker that is cut off from the controllers keeps reporting its last state.
         client.catch_up(&[]).await;
-        self.facts.brokers = client.describe_cluster().await?.brokers;
-        self.facts.topics = client.list_topics().await?;
-        self.note_hidden(client, Listing::Topics, Data::Topics).await;
+        let nodes = async {
+            self.facts.brokers = client.describe_cluster().await?.brokers;
+            self.read_nodes(client).await;
+            Ok(())
+        };
+        self.facts.topics = tokio::try_join!(nodes, client.list_topics())?.1;
+        self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
         self.facts.caps_min_isr = client.node_versions(Route::Any).await?.caps_min_isr();
-        self.read_nodes(client).await;
         if let Some(outdated) = unconfirmed::outdated(client).filter(|_| self.facts.silent_quorum.is_none()) {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
-        self.read_reassignments(client).await;
-        self.facts.eligible = eligible_replicas(client, &self.facts.topics).await;
-        self.read_node_details(client, wanted).await;
-        self.read_topic_configs(client, wanted).await;
-        if wanted.data.contains(&Data::Transactions) {
-            self.read_transactions(client, wanted).await;
-        }
-        if wanted.data.contains(&Data::GroupProgress) {
-            self.read_groups(client).await;
-        }
+        let mut gaps: [Gaps; 5] = Default::default();
+        let [of_moves, of_nodes, of_configs, of_transactions, of_groups] = &mut gaps;
+        let facts = &mut self.facts;
+        (
+            facts.under_way,
+            facts.eligible,
+            facts.nodes,
+            facts.topic_configs,
+            facts.transactions,
+            (facts.groups, facts.unread_groups),
+        ) = tokio::join!(
+            reassignments(client, facts, of_moves),
+            eligible_replicas(client, &facts.topics),
+            node_details(client, wanted, facts, of_nodes),
+            topic_configs(client, wanted, facts, of_configs),
+            transactions(client, wanted, facts, of_transactions),
+            groups(client, wanted, facts, of_groups),
+        );
+        gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         Ok(())
-    }
-
-    async fn note_hidden(&mut self, client: &Client, listing: Listing, data: Data) {
-        if let Some(hidden) = client.hidden(listing).await {
-            self.gaps.add(&[data], hidden_failure(&hidden));
-        }
     }
 
     /// Asks the quorum and all brokers at once, so that unavailable nodes cause only one delay.
@@ -139,95 +148,105 @@ impl Reading {
             }
         }
     }
+}
 
-    /// Returns the brokers that answer.
-    fn answering(&self) -> Vec<NodeId> {
-        self.facts.features.keys().copied().collect()
+/// Requests the reassignments, which only the controller knows.
+async fn reassignments(
+    client: &Client,
+    facts: &Facts,
+    gaps: &mut Gaps,
+) -> Option<BTreeMap<TopicPartition, Reassignment>> {
+    if facts.silent_quorum.is_some() {
+        return None;
     }
+    match client.list_reassignments(None).await {
+        Ok(under_way) => return Some(under_way),
+        Err(Error::Unsupported { .. }) => {}
+        Err(error) => gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
+    }
+    None
+}
 
-    /// Requests the reassignments, which only the controller knows.
-    async fn read_reassignments(&mut self, client: &Client) {
-        if self.facts.silent_quorum.is_some() {
-            return;
-        }
-        match client.list_reassignments(None).await {
-            Ok(under_way) => self.facts.under_way = Some(under_way),
-            Err(Error::Unsupported { .. }) => {}
-            Err(error) => self.gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
-        }
+async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> NodeFacts {
+    let mut request = NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(facts) };
+    request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
+    request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
+    if let Some(topics) = &wanted.topics {
+        request.lagging_topics.retain(|topic| !topics.contains(topic));
+        request.lagging_topics.extend(topics.iter().cloned());
     }
+    let (nodes, errors) = request.send(client).await;
+    for (data, target, error) in errors {
+        gaps.add(&[data], Failure::of(target, &error));
+    }
+    nodes
+}
 
-    async fn read_node_details(&mut self, client: &Client, wanted: &Wanted) {
-        let mut request =
-            NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(&self.facts) };
-        request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
-        request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
-        if let Some(topics) = &wanted.topics {
-            request.lagging_topics.retain(|topic| !topics.contains(topic));
-            request.lagging_topics.extend(topics.iter().cloned());
-        }
-        let (nodes, errors) = request.send(client).await;
-        self.facts.nodes = nodes;
-        for (data, target, error) in errors {
-            self.gaps.add(&[data], Failure::of(target, &error));
-        }
+async fn topic_configs(
+    client: &Client,
+    wanted: &Wanted,
+    facts: &Facts,
+    gaps: &mut Gaps,
+) -> BTreeMap<String, Settings> {
+    let is_needed = |topic: &&Topic| {
+        wanted.topics.as_ref().is_none_or(|topics| topics.contains(&topic.name))
+            || topic.partitions.iter().any(|partition| partition.isr.len() < partition.replicas.len())
+    };
+    let topics: Vec<_> =
+        facts.topics.iter().filter(is_needed).map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
+    let keys: Option<&[&str]> = if wanted.all_configs { None } else { Some(&["min.insync.replicas"]) };
+    let (configs, errors) = collect::configs(client, &topics, keys).await;
+    for (target, error) in errors {
+        gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
     }
+    configs
+}
 
-    async fn read_topic_configs(&mut self, client: &Client, wanted: &Wanted) {
-        let is_needed = |topic: &&Topic| {
-            wanted.topics.as_ref().is_none_or(|topics| topics.contains(&topic.name))
-                || topic.partitions.iter().any(|partition| partition.isr.len() < partition.replicas.len())
-        };
-        let topics: Vec<_> = self
-            .facts
-            .topics
-            .iter()
-            .filter(is_needed)
-            .map(|topic| ConfigTarget::Topic(topic.name.clone()))
-            .collect();
-        let keys: Option<&[&str]> = if wanted.all_configs { None } else { Some(&["min.insync.replicas"]) };
-        let (configs, errors) = collect::configs(client, &topics, keys).await;
-        self.facts.topic_configs = configs;
-        for (target, error) in errors {
-            self.gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
-        }
+async fn transactions(
+    client: &Client,
+    wanted: &Wanted,
+    facts: &Facts,
+    gaps: &mut Gaps,
+) -> Vec<BlockingTransaction> {
+    if !wanted.data.contains(&Data::Transactions) {
+        return Vec::new();
     }
+    let mut partitions = led_by_answering(&facts.topics, |leader| facts.features.contains_key(&leader));
+    partitions
+        .retain(|partition| wanted.topics.as_ref().is_none_or(|topics| topics.contains(&*partition.topic)));
+    let survey = collect::blocking_transactions(client, partitions).await;
+    for (target, error) in &survey.unread {
+        gaps.add(&[Data::Transactions], Failure::of(target, error));
+    }
+    survey.found
+}
 
-    async fn read_transactions(&mut self, client: &Client, wanted: &Wanted) {
-        let mut partitions =
-            led_by_answering(&self.facts.topics, |leader| self.facts.features.contains_key(&leader));
-        partitions.retain(|partition| {
-            wanted.topics.as_ref().is_none_or(|topics| topics.contains(&*partition.topic))
-        });
-        let survey = collect::blocking_transactions(client, partitions).await;
-        self.facts.transactions = survey.found;
-        for (target, error) in &survey.unread {
-            self.gaps.add(&[Data::Transactions], Failure::of(target, error));
-        }
+/// Returns the summaries of the groups, and the ids of those that could not be read.
+async fn groups(
+    client: &Client,
+    wanted: &Wanted,
+    facts: &Facts,
+    gaps: &mut Gaps,
+) -> (Vec<Arc<GroupSummary>>, Vec<Arc<str>>) {
+    if !wanted.data.contains(&Data::GroupProgress) {
+        return Default::default();
     }
-
-    async fn list_groups(&mut self, client: &Client) -> Vec<String> {
-        self.note_hidden(client, Listing::Groups, Data::Groups).await;
-        let (groups, failed) = client.list_groups_on(self.answering()).await;
-        for (_, error) in failed {
-            self.gaps.add(&[Data::Groups], Failure::of("groups", &error));
-        }
-        groups.into_iter().map(|group| group.id).collect()
+    let (listed, failed) = client.list_groups_on(facts.features.keys().copied().collect()).await;
+    gaps.note_hidden(client, Listing::Groups, Data::Groups).await;
+    for (_, error) in failed {
+        gaps.add(&[Data::Groups], Failure::of("groups", &error));
     }
-
-    async fn read_groups(&mut self, client: &Client) {
-        let names = self.list_groups(client).await;
-        let unreachable = self.facts.unreachable.keys().copied().collect();
-        let mut survey = GroupSurvey::new(client, &unreachable);
-        match survey.summarize(&names).await {
-            Ok(groups) => self.facts.groups = groups.into_iter().map(Arc::new).collect(),
-            Err(error) => self.gaps.add(&[Data::GroupProgress], Failure::of("groups", &error)),
-        }
-        for (group, error) in survey.unread {
-            self.gaps.add(&[Data::GroupProgress], Failure::of(format!("group {group}"), &error));
-            self.facts.unread_groups.push(group.into());
-        }
+    let names: Vec<String> = listed.into_iter().map(|group| group.id).collect();
+    let unreachable = facts.unreachable.keys().copied().collect();
+    let mut survey = GroupSurvey::new(client, &unreachable);
+    let summaries = survey.summarize(&names).await;
+    let summaries =
+        summaries.inspect_err(|error| gaps.add(&[Data::GroupProgress], Failure::of("groups", error)));
+    for (group, error) in &survey.unread {
+        gaps.add(&[Data::GroupProgress], Failure::of(format!("group {group}"), error));
     }
+    let unread = survey.unread.into_iter().map(|(group, _)| group.into());
+    (summaries.into_iter().flatten().map(Arc::new).collect(), unread.collect())
 }
 
 /// Returns the failure for a node that did not answer in time.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{GroupDescription, GroupType};
+use kr_client::admin::{GroupDescription, GroupType, Listing};
 use kr_client::{Client, ErrorCode};
 use tokio::time::Instant;
 
@@ -40,7 +40,9 @@ pub async fn find_changeable_groups(
     let mut left = groups.to_vec();
     loop {
         let mut active: Vec<GroupDescription> = Vec::new();
-        for (id, outcome) in client.describe_groups(&left).await {
+        let (described, _) =
+            tokio::join!(client.describe_groups(&left), client.check_rights_to(Listing::CommittedOffsets));
+        for (id, outcome) in described {
             match outcome {
                 Ok(group) if is_active(&group) => active.push(group),
                 Ok(group) => {

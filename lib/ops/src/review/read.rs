@@ -141,26 +141,23 @@ pub(super) async fn partitions(
     if client.options().controllers {
         return Ok(State { hides_topics: is_all, ..state });
     }
-    let mut topics = Vec::new();
+    let configs_of = async |names: Vec<&str>| {
+        let targets: Vec<_> = names.into_iter().map(|name| ConfigTarget::Topic(name.to_owned())).collect();
+        collect::configs(client, &targets, keys).await.0
+    };
+    let (mut topics, mut topic_configs) = (Vec::new(), BTreeMap::new());
     if is_all {
         topics = client.list_topics().await?;
         state.hides_topics = client.hidden(Listing::Topics).await.is_some();
+        topic_configs = configs_of(topics.iter().map(|topic| topic.name.as_str()).collect()).await;
     } else if !names.is_empty() {
-        topics.extend(
-            client
-                .describe_topics(&Vec::from_iter(names))
-                .await?
-                .into_iter()
-                .filter_map(|(_, topic)| topic.ok()),
-        );
+        let names = Vec::from_iter(names);
+        let described;
+        (described, topic_configs) = tokio::join!(client.describe_topics(&names), configs_of(names.clone()));
+        topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
     topics.order_by(|one, other| one.name.cmp(&other.name));
-    let targets: Vec<_> = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
-    let (reassignments, (topic_configs, _), caps_min_isr) = tokio::join!(
-        client.reassignments_of(&topics),
-        collect::configs(client, &targets, keys),
-        caps_min_isr(client)
-    );
+    let (reassignments, caps_min_isr) = tokio::join!(client.reassignments_of(&topics), caps_min_isr(client));
     let view = client.view();
     let brokers = view.brokers().map(|it| ClusterNode {
         id: it.id,
@@ -213,9 +210,11 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
         topic.configs.contains_key(MIN_ISR)
             && (topic.replication_factor.is_some() || !topic.assignments.is_empty())
     };
-    if let Some(broker) = state.facts.brokers.first().filter(|_| !topics.iter().all(is_complete)) {
+    if let Some(broker) =
+        client.nearest_broker().filter(|_| !client.options().controllers && !topics.iter().all(is_complete))
+    {
         let (mut configs, _) =
-            optional(client, collect::configs(client, &[ConfigTarget::Broker(broker.id)], Some(KEYS))).await;
+            optional(client, collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
         state.defaults = configs.pop_first().unwrap_or_default().1;
     }
 }

@@ -169,7 +169,7 @@ pub async fn caps_min_isr(client: &Client) -> bool {
 
 /// Returns the effective value of a numeric config on one of the brokers, if it can be read.
 pub async fn broker_number<T: FromStr>(client: &Client, key: &str) -> Option<T> {
-    let broker = client.view().brokers().next()?.id;
+    let broker = client.nearest_broker()?;
     let configs = client.describe_configs(&ConfigTarget::Broker(broker)).await.ok()?;
     configs.into_iter().find(|config| config.name == key)?.value?.parse().ok()
 }

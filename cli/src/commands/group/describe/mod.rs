@@ -7,8 +7,7 @@ mod tasks;
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{GroupDescription, GroupMember, Position, Positions, Subscription, TopicPartition};
-use kr_collections::CollectMap as _;
+use kr_client::admin::{Bounds, GroupDescription, GroupMember, Position, Positions, TopicPartition};
 use kr_wire::ids::Offset;
 
 use super::select::GroupSelection;
@@ -168,22 +167,21 @@ async fn describe(
 ) -> Result<BTreeMap<String, Result<Description, Failure>>, CliError> {
     let mut outcomes = BTreeMap::new();
     let mut groups: BTreeMap<String, GroupDescription> = BTreeMap::new();
-    for (name, outcome) in client.describe_groups(names).await {
+    let (described, found) = client.describe_consumers(names).await?;
+    for (name, outcome) in described {
         match outcome {
             Ok(group) => drop(groups.insert(name, group)),
             Err(error) => drop(outcomes.insert(name.clone(), Err(Failure::of(name, &error)))),
         }
     }
-    let subscriptions: BTreeMap<String, Subscription> =
-        groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect_map();
     let mut consumed = BTreeMap::new();
-    for (name, found) in client.consumed_partitions(&subscriptions, None).await? {
+    for (name, found) in found {
         match found {
             Ok(found) => drop(consumed.insert(name, found)),
             Err(error) => drop(outcomes.insert(name.clone(), Err(Failure::of(name, &error)))),
         }
     }
-    for (name, positions) in client.positions(consumed, true).await {
+    for (name, positions) in client.positions(consumed, Bounds::All).await {
         let Some(group) = groups.remove(&name) else { continue };
         outcomes.insert(name, Ok(Description::of(group, &positions)));
     }

@@ -9,6 +9,7 @@ use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::find_coordinator_response::Coordinator;
+use tokio::time::timeout;
 
 use super::super::wire_text;
 use crate::calls::Call;
@@ -17,6 +18,7 @@ use crate::error::Error;
 use crate::options::Address;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{CoordinatorKind, RetryLoop, Route};
+use crate::silence;
 use crate::task_set::TaskSet;
 use crate::{BoxFuture, Client};
 
@@ -122,6 +124,9 @@ impl Client {
     /// Returns the coordinators of groups, from the cache or by a lookup.
     fn find_coordinators<'a>(&'a self, groups: &'a BTreeSet<String>) -> BoxFuture<'a, PerGroup<NodeId>> {
         Box::pin(async move {
+            // Concurrent calls about the same groups share one lookup. A failing one must not delay the others for long.
+            let _turn =
+                timeout(silence::response_wait(self.options()), self.inner.lookup_turn.acquire()).await;
             let mut found = PerGroup::new();
             let mut unknown = Vec::new();
             {

@@ -70,12 +70,12 @@ impl Client {
         const TRIES: u32 = 20;
         const PAUSE: Duration = Duration::from_millis(100);
         for _ in 1..TRIES {
-            self.describe_cluster().await?;
             let brokers: Vec<NodeId> = self.view().brokers().map(|broker| broker.id).collect();
             if !brokers.is_empty() {
                 return Ok(brokers);
             }
             tokio::time::sleep(PAUSE).await;
+            self.describe_topics(&[]).await?;
         }
         Ok(self.describe_cluster().await?.brokers.iter().map(|broker| broker.id).collect())
     }

@@ -29,7 +29,7 @@ pub use describe::{
 pub use lag::{LogRange, Position, Positions, TotalLag};
 pub use list::GroupListing;
 pub use members::{MemberName, RemovedMember};
-pub use positions::{ConsumedPartitions, Subscription};
+pub use positions::{Bounds, ConsumedPartitions, Subscription};
 
 /// Returns the error for a group that does not exist.
 fn missing(what: Attempt) -> Error {

@@ -17,6 +17,7 @@ use super::{
     CommittedOffset, GroupDescription, GroupListing, GroupType, LogRange, Offsets, Position, Positions,
 };
 use crate::Client;
+use crate::admin::Listing;
 use crate::admin::OffsetSpec;
 use crate::error::Error;
 use crate::metadata_request::Topics;
@@ -50,6 +51,17 @@ impl From<&GroupDescription> for Subscription {
             assigned: assigned.cloned().collect(),
         }
     }
+}
+
+/// Bounds of logs to look up, besides the high watermarks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bounds {
+    /// The log start offsets that the lag depends on.
+    OfLag,
+    /// All bounds of the logs in which a group has something to read.
+    OfUnread,
+    /// All bounds of all logs.
+    All,
 }
 
 /// Consumed partitions with their committed offsets.
@@ -107,11 +119,48 @@ impl Client {
         only: Option<&[&str]>,
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
         let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
+        let rights = async {
+            if only.is_none() && !groups.is_empty() {
+                self.check_rights_to(Listing::CommittedOffsets).await;
+            }
+        };
+        self.consumed_with(groups, only, tokio::join!(self.visible_offsets(&types), rights).0).await
+    }
+
+    /// Describes groups, and returns the partitions that those which exist consume. Both are requested at once.
+    pub async fn describe_consumers(
+        &self,
+        ids: &[String],
+    ) -> Result<(PerGroup<GroupDescription>, PerGroup<ConsumedPartitions>), Error> {
+        // All types but share groups use the same request for their offsets.
+        let assumed = ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map();
+        let (described, mut offsets, _) = tokio::join!(
+            self.describe_groups(ids),
+            self.visible_offsets(&assumed),
+            self.check_rights_to(Listing::CommittedOffsets)
+        );
+        let existing = || described.values().flatten();
+        let groups: BTreeMap<_, _> =
+            existing().map(|group| (group.id.clone(), Subscription::from(group))).collect_map();
+        let sharing = existing().filter(|group| group.group_type == GroupType::Share);
+        let sharing = sharing.map(|group| (group.id.clone(), group.group_type)).collect_map();
+        offsets.extend(self.visible_offsets(&sharing).await);
+        offsets.retain(|id, _| groups.contains_key(id));
+        let consumed = self.consumed_with(&groups, None, offsets).await?;
+        Ok((described, consumed))
+    }
+
+    async fn consumed_with(
+        &self,
+        groups: &BTreeMap<String, Subscription>,
+        only: Option<&[&str]>,
+        offsets: PerGroup<Offsets>,
+    ) -> Result<PerGroup<ConsumedPartitions>, Error> {
         let only: Option<BTreeSet<&str>> = only.map(|only| only.iter().copied().collect());
         let is_wanted = |topic: &str| only.as_ref().is_none_or(|only| only.contains(topic));
         let mut consumed = PerGroup::new();
         let mut topics: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
-        for (id, offsets) in self.visible_offsets(&types).await {
+        for (id, offsets) in offsets {
             let found = offsets.map(|offsets| {
                 let committed = offsets
                     .into_iter()
@@ -130,7 +179,8 @@ impl Client {
             consumed.insert(id, found);
         }
         let names: BTreeSet<&str> = topics.values().flatten().map(|topic| &**topic).collect();
-        if !names.is_empty() {
+        // A short command has only just read the topics that it knows.
+        if names.iter().any(|name| !self.options().needs.brokers || self.view().topic(name).is_none()) {
             let names: Vec<&str> = names.into_iter().collect();
             self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
         }
@@ -154,38 +204,40 @@ impl Client {
         Ok(consumed)
     }
 
-    /// Adds the bounds of the logs as far as the lag depends on them; with `all_bounds`, adds all of them.
+    /// Adds the bounds of the logs.
     pub async fn positions(
         &self,
         consumed: BTreeMap<String, ConsumedPartitions>,
-        all_bounds: bool,
+        wanted: Bounds,
     ) -> BTreeMap<String, Positions> {
         let partitions: BTreeSet<TopicPartition> =
             consumed.values().flat_map(|found| found.keys().cloned()).collect();
-        let mut logs: BTreeMap<TopicPartition, LogRange> = BTreeMap::new();
-        // The ends are requested first, because this also finds the leaders, and most groups have read to the end.
-        for (partition, end) in
-            self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await
-        {
-            logs.insert(partition, LogRange { end, ..LogRange::default() });
-        }
-        let needs_start = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
+        self.learn_topics(partitions.iter()).await;
+        // Most groups have read to the end. A client that polls saves the other requests, and a command a round trip.
+        let (is_at_once, none) = (wanted == Bounds::All || self.options().needs.brokers, BTreeSet::new());
+        let (ends, mut others) = tokio::join!(
+            biased;
+            self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted),
+            self.other_bounds(if is_at_once { &partitions } else { &none }, wanted)
+        );
+        let mut logs: BTreeMap<TopicPartition, LogRange> = ends
+            .into_iter()
+            .map(|(partition, end)| (partition, LogRange { end, ..LogRange::default() }))
+            .collect_map();
+        let needs_more = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
             let log = logs.get(partition).copied().unwrap_or_default();
             let committed = committed.as_ref().map(|committed| committed.offset);
-            (all_bounds || log.needs_start(committed)).then(|| partition.clone())
+            (wanted == Bounds::All || log.needs_start(committed)).then(|| partition.clone())
         };
-        let with_start: BTreeSet<TopicPartition> =
-            consumed.values().flatten().filter_map(needs_start).collect();
-        let with_stable_end = if all_bounds { partitions } else { BTreeSet::new() };
-        let (starts, stable_ends) = tokio::join!(
-            self.bounds(&with_start, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted),
-            self.bounds(&with_stable_end, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
-        );
-        for (partition, start) in starts {
-            logs.entry(partition).or_default().start = start;
+        let incomplete: BTreeSet<TopicPartition> =
+            consumed.values().flatten().filter_map(needs_more).collect();
+        if !is_at_once {
+            others = self.other_bounds(&incomplete, wanted).await;
         }
-        for (partition, stable_end) in stable_ends {
-            logs.entry(partition).or_default().stable_end = stable_end;
+        for partition in incomplete {
+            let found = others.each_ref().map(|bounds| bounds.get(&partition).copied().flatten());
+            let log = logs.entry(partition).or_default();
+            [log.start, log.stable_end] = found;
         }
         let position = |(partition, committed): (TopicPartition, Option<CommittedOffset>)| {
             let log = logs.get(&partition).copied().unwrap_or_default();
@@ -202,7 +254,22 @@ impl Client {
         let groups = BTreeMap::from([(group.id.clone(), Subscription::from(group))]);
         let consumed = self.consumed_partitions(&groups, None).await?.remove(&group.id).transpose()?;
         let consumed = BTreeMap::from([(group.id.clone(), consumed.unwrap_or_default())]);
-        Ok(self.positions(consumed, true).await.remove(&group.id).unwrap_or_default())
+        Ok(self.positions(consumed, Bounds::All).await.remove(&group.id).unwrap_or_default())
+    }
+
+    /// Returns the log start offsets, and the last stable offsets if they are wanted.
+    async fn other_bounds(
+        &self,
+        partitions: &BTreeSet<TopicPartition>,
+        wanted: Bounds,
+    ) -> [BTreeMap<TopicPartition, Option<Offset>>; 2] {
+        let none = BTreeSet::new();
+        let with_stable_end = if wanted == Bounds::OfLag { &none } else { partitions };
+        tokio::join!(
+            self.bounds(partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted),
+            self.bounds(with_stable_end, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
+        )
+        .into()
     }
 
     /// Returns one end of each log; `None` if the partition has no leader.

@@ -127,8 +127,9 @@ fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -
 async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
     let all = |at: OffsetSpec| partitions.iter().map(|partition| (partition.clone(), at)).collect::<Vec<_>>();
     let isolation = IsolationLevel::ReadUncommitted;
-    let mut ends = client.offsets_now(&all(OffsetSpec::Latest), isolation).await;
-    let mut starts = client.offsets_now(&all(OffsetSpec::Earliest), isolation).await;
+    let (earliest, latest) = (all(OffsetSpec::Earliest), all(OffsetSpec::Latest));
+    let (mut starts, mut ends) =
+        tokio::join!(client.offsets_now(&earliest, isolation), client.offsets_now(&latest, isolation));
     let offset = |partition: &TopicPartition, found: Option<Result<FoundOffset, Error>>| match found {
         Some(Ok(FoundOffset { offset: Some(offset), .. })) => Ok(offset.0),
         Some(Err(error)) => Err(Failure::of(partition.to_string(), &error)),

@@ -102,8 +102,9 @@ pub async fn requested_positions(
     all_topics: bool,
     standing: BTreeMap<String, ChangeableGroup>,
 ) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), OpsError> {
-    let (offsets, mut failures) = changes::offsets_of(client, &standing).await;
-    let (named, more) = topics::resolve(client, choices).await?;
+    let ((offsets, mut failures), resolved) =
+        tokio::join!(changes::offsets_of(client, &standing), topics::resolve(client, choices));
+    let (named, more) = resolved?;
     failures.extend(more);
     // Positions are looked up once for all groups.
     let mut of_all = BTreeMap::new();

@@ -130,14 +130,29 @@ impl Client {
     pub async fn describe_groups(&self, ids: &[String]) -> PerGroup<GroupDescription> {
         let mut described = PerGroup::new();
         let mut left = ids.to_vec();
+        let mut of_classic = None;
         for group_type in GroupType::LOOKUP_ORDER {
             if left.is_empty() {
                 break;
             }
-            let ask = move |client: Client, node, groups: Vec<String>| async move {
-                client.describe_as(group_type, node, &groups).await
+            let ask_as = |group_type| {
+                let ask = move |client: Client, node, groups: Vec<String>| async move {
+                    client.describe_as(group_type, node, &groups).await
+                };
+                self.ask_coordinators(&left, "describe groups", ask)
             };
-            let answers = self.ask_coordinators(&left, "describe groups", ask).await;
+            let answers: PerGroup<_> = match of_classic.take() {
+                Some(answers) => answers,
+                None if group_type == GroupType::Consumer && self.options().needs.brokers => {
+                    let (answers, mut classic) = tokio::join!(ask_as(group_type), ask_as(GroupType::Classic));
+                    classic.retain(|id, _| {
+                        answers.get(id).is_some_and(|it| it.as_ref().is_err_and(is_not_of_that_type))
+                    });
+                    of_classic = Some(classic);
+                    answers
+                }
+                None => ask_as(group_type).await,
+            };
             left.clear();
             for (id, answer) in answers {
                 match answer {

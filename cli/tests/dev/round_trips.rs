@@ -1,0 +1,141 @@
+//! Counts the network round trips that everyday commands wait for, without a real clock.
+//!
+//! A relay runs in the runtime of the command, whose time is virtual. When the command can only wait, the relay answers
+//! everything that it has sent. That is one step. Opening a connection takes one too.
+
+use std::cell::{Cell, RefCell};
+use std::io::{self, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::time::Duration;
+
+use kr::{Environment, Io};
+use tokio::runtime::{Builder, Runtime};
+
+use super::{User, words};
+
+/// Commands with their maximum number of steps. The first two connect to a broker.
+const COMMANDS: &[(&str, usize)] = &[
+    ("topic list", 4),
+    ("topic describe orders", 6),
+    ("topic create other", 4),
+    ("topic offsets orders", 5),
+    ("topic config set other retention.ms=999999999", 7),
+    ("topic delete other --yes", 8),
+    ("group list", 5),
+    ("group lag", 7),
+    ("group describe billing", 7),
+    ("group reset billing --topic orders --to earliest --yes", 10),
+    ("consume orders -n 1", 6),
+    ("pulse", 9),
+    ("doctor", 10),
+];
+
+/// Number of runs of which the best counts. A broker that has not applied the latest change yet adds steps.
+const RUNS_MAX: usize = 10;
+
+thread_local! {
+    /// Ports for the next runtime, each with the address of its broker.
+    static PORTS: RefCell<Vec<(TcpListener, String)>> = RefCell::default();
+    static STEPS: Cell<usize> = Cell::default();
+}
+
+struct Link {
+    client: TcpStream,
+    broker: TcpStream,
+}
+
+impl Link {
+    /// Answers the requests that have arrived, and returns their number.
+    fn answer(&mut self) -> usize {
+        let (mut requests, mut count) = (Vec::new(), 0);
+        // This ends with `WouldBlock`.
+        _ = self.client.read_to_end(&mut requests);
+        let mut rest = requests.as_slice();
+        while !rest.is_empty() {
+            self.broker.write_all(&frame(&mut rest)).unwrap();
+            _ = self.client.write_all(&frame(&mut self.broker));
+            count += 1;
+        }
+        count
+    }
+}
+
+fn frame(from: &mut impl Read) -> Vec<u8> {
+    let mut length = [0; 4];
+    from.read_exact(&mut length).unwrap();
+    let mut frame = length.to_vec();
+    from.take(u32::from_be_bytes(length).into()).read_to_end(&mut frame).unwrap();
+    frame
+}
+
+async fn relay(ports: Vec<(TcpListener, String)>) {
+    let mut links = Vec::new();
+    loop {
+        // Virtual time advances only while no task can run. Each pause also polls the sockets once.
+        for _ in 0..20 {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        let (answered, known) = (links.iter_mut().map(Link::answer).sum::<usize>(), links.len());
+        for (port, broker) in &ports {
+            while let Ok((client, _)) = port.accept() {
+                client.set_nonblocking(true).and_then(|()| client.set_nodelay(true)).unwrap();
+                links.push(Link { client, broker: TcpStream::connect(broker).unwrap() });
+            }
+        }
+        STEPS.set(STEPS.get() + usize::from(answered > 0 || links.len() > known));
+    }
+}
+
+fn runtime() -> io::Result<Runtime> {
+    let runtime = Builder::new_current_thread().enable_all().start_paused(true).build()?;
+    runtime.spawn(relay(PORTS.take()));
+    Ok(runtime)
+}
+
+/// Returns the steps of a command, or `None` if it has failed.
+fn steps(line: &str, brokers: &[&str]) -> Option<usize> {
+    let mut line = format!("kr {line} -b {}", brokers[0]);
+    for broker in brokers {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap();
+        port.set_nonblocking(true).unwrap();
+        line.push_str(&format!(" --address-map {broker}={}", port.local_addr().unwrap()));
+        PORTS.with_borrow_mut(|ports| ports.push((port, (*broker).to_owned())));
+    }
+    let (stdout, stderr) = (Box::new(io::sink()), Box::new(io::sink()));
+    let io = Io {
+        stdout,
+        stderr,
+        stdin_is_terminal: false,
+        stdout_is_terminal: false,
+        stderr_is_terminal: false,
+        ..Io::of_process()
+    };
+    let environment = Environment::of(Vec::<(String, String)>::new()).with_runtime(runtime);
+    let exit = kr::run(words(&line).into_iter().map(Into::into), environment, io);
+    // The disk of this machine may be a finding.
+    Some(STEPS.take()).filter(|_| [0, 3].contains(&exit.0))
+}
+
+#[test]
+fn everyday_commands_send_independent_requests_together() {
+    let user = User::new();
+    let up = user.item(&words("dev up -d --ephemeral --port 0 --topic orders:6"));
+    let brokers: Vec<&str> = up["bootstrap_servers"].as_str().unwrap().split(',').collect();
+    // Recent records would make `kr doctor` watch the group for some seconds.
+    user.produce_with(&["orders", "-T", "-1h"], 0..100);
+    user.done(&words("consume orders -g billing --commit"));
+    let mut counts = vec![Vec::new(); COMMANDS.len()];
+    for _ in 0..RUNS_MAX {
+        for ((line, _), counts) in COMMANDS.iter().zip(&mut counts) {
+            counts.extend(steps(line, &brokers));
+        }
+        if COMMANDS
+            .iter()
+            .zip(&counts)
+            .all(|((_, most), counts)| counts.iter().any(|count| (3..=*most).contains(count)))
+        {
+            return;
+        }
+    }
+    panic!("too many steps: {:?}", Vec::from_iter(COMMANDS.iter().zip(counts)));
+}
