@@ -208,7 +208,8 @@ impl<'a> Scope<'a> {
         options: &DescribeOptions<'_>,
     ) -> Vec<DescribeConfigsResourceResult> {
         self.describe_keys((ResourceType::Group, group, Source::Group), GROUP_KEYS, options, |key| {
-            let of_broker = |broker: &&Key| broker.name.strip_prefix("group.") == Some(key.name);
+            let name = if key.name == "streams.assignor.name" { "streams.assignors" } else { key.name };
+            let of_broker = |broker: &&Key| broker.name.strip_prefix("group.") == Some(name);
             match (broker_keys().find(of_broker), key.default) {
                 (Some(broker), _) => self.synonyms(broker.name, false),
                 (None, Some(default)) => {

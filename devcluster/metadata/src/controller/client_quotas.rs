@@ -136,6 +136,10 @@ fn check(name: &str, value: f64, is_whole: bool) -> Result<(), Refusal> {
     if value.is_nan() || value <= 0.0 {
         return Err(invalid(format!("Quota {name} must be greater than 0")));
     }
+    let max = if name == "connection_creation_rate" { f64::from(i32::MAX) } else { i64::MAX as f64 };
+    if is_whole && value > max {
+        return Err(invalid(format!("{name} is too large")));
+    }
     if is_whole && (value.round() - value).abs() > EPSILON {
         return Err(invalid(format!("{name} cannot be a fractional value.")));
     }

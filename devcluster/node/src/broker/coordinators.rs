@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use kr_coordinator::{AppendId, Producer, Replayed};
 use kr_log::Origin;
 use kr_metadata::Delta;
-use kr_metadata::image::Image;
 use kr_wire::batch::{Batch, BatchBuilder, Batches, Limit};
 use kr_wire::control::ControlRecord;
 use kr_wire::error_code::ErrorCode;
@@ -112,14 +111,6 @@ impl<S: Shard> Coordinators<S> {
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
         self.loaded().filter_map(|(_, shard)| shard.next_deadline()).min()
-    }
-
-    /// Returns the error code for a request to a coordinator that this broker does not have.
-    pub(crate) fn missing(&self, image: &Image) -> ErrorCode {
-        match image.topic_by_name(S::TOPIC) {
-            Some(_) => ErrorCode::NOT_COORDINATOR,
-            None => ErrorCode::COORDINATOR_NOT_AVAILABLE,
-        }
     }
 
     /// Returns the partitions that this broker coordinates, loaded or not.

@@ -132,10 +132,18 @@ impl Draft {
         if !group.is_assignment_outdated() || group.must_delay_assignment(interval, context.now) {
             return;
         }
+        let is_missing = |name: &&String| context.cluster.topic(name).is_none();
         let subscriber = |member: &Arc<ConsumerMember>| Subscriber {
             id: Arc::clone(&member.id),
             instance_id: member.metadata.instance_id.clone(),
             topics: group.subscribed_topic_ids(member, &context.cluster),
+            missing_topics: member
+                .metadata
+                .subscribed_topic_names
+                .iter()
+                .filter(is_missing)
+                .cloned()
+                .collect(),
             previous: group.target_of(&member.id),
         };
         let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();

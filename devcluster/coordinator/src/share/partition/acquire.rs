@@ -64,6 +64,8 @@ struct Acquisition<'a> {
     max_records: i64,
     /// True if `max_records` is a strict limit.
     is_exact: bool,
+    /// Records that were first delivered together are delivered together again, up to this offset.
+    together_below: Offset,
     is_throttled: bool,
     count: i64,
     acquired: Vec<AcquiredRecords>,
@@ -86,7 +88,7 @@ impl SharePartition {
             return Vec::new();
         };
         for batch in fetched {
-            if acquisition.is_full() || at >= acquisition.below {
+            if acquisition.is_full(at) || at >= acquisition.below {
                 break;
             }
             if batch.end <= at {
@@ -132,6 +134,7 @@ impl SharePartition {
             below,
             max_records,
             is_exact: request.mode == AcquireMode::RecordLimit,
+            together_below: Offset::ZERO,
             is_throttled: false,
             count: 0,
             acquired: Vec::new(),
@@ -153,7 +156,7 @@ impl SharePartition {
 
     fn acquire_between(&mut self, first: Offset, end: Offset, acquisition: &mut Acquisition<'_>) {
         let mut at = first;
-        while at < end.min(acquisition.below) && !acquisition.is_full() {
+        while at < end.min(acquisition.below) && !acquisition.is_full(at) {
             let known = self.records.range(..=at).next_back().map(|(_, range)| range);
             let Some(range) = known.filter(|range| range.end > at) else {
                 let until = acquisition.cut(at, end);
@@ -174,6 +177,7 @@ impl SharePartition {
             if !acquisition.throttle(deliveries, range.batch_len, range_end) {
                 return;
             }
+            acquisition.together_below = range.batch_end;
             let until = acquisition.cut(at, end.min(range_end));
             for (_, range) in self.between(at, until) {
                 range.deliveries = deliveries.saturating_add(1);
@@ -194,9 +198,10 @@ impl SharePartition {
         match acquisition.acquired.last_mut().filter(|last| joins(last)) {
             Some(last) => {
                 last.end = end;
-                let added = self.records.remove(&first).map_or(0, |range| range.batch_len);
+                let (added, batch_end) =
+                    self.records.remove(&first).map_or((0, end), |range| (range.batch_len, range.batch_end));
                 if let Some(range) = self.records.get_mut(&last.first) {
-                    range.end = end;
+                    (range.end, range.batch_end) = (end, batch_end);
                     range.batch_len = range.batch_len.max(added).max(end.0 - last.first.0);
                 }
             }
@@ -206,8 +211,8 @@ impl SharePartition {
 }
 
 impl Acquisition<'_> {
-    fn is_full(&self) -> bool {
-        self.count >= self.max_records
+    fn is_full(&self, at: Offset) -> bool {
+        self.count >= self.max_records && (self.is_exact || at >= self.together_below)
     }
 
     /// End of the records to acquire between two offsets.

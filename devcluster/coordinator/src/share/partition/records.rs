@@ -17,6 +17,8 @@ pub(super) struct RecordRange {
     pub(super) deliveries: i16,
     /// Number of records that were first delivered together.
     pub(super) batch_len: i64,
+    /// Offset after the last of those records.
+    pub(super) batch_end: Offset,
     pub(super) state: RecordState,
 }
 
@@ -99,7 +101,7 @@ impl SharePartition {
     pub(super) fn append(&mut self, end: Offset, deliveries: i16, state: RecordState) {
         let batch_len = end.0 - self.end.0;
         if batch_len > 0 {
-            self.records.insert(self.end, RecordRange { end, deliveries, batch_len, state });
+            self.records.insert(self.end, RecordRange { end, deliveries, batch_len, batch_end: end, state });
             self.end = end;
         }
     }

@@ -6,6 +6,7 @@
 //! kips: 133, 226, 339
 //! left out: loggers
 
+use kr_kafka::configs::{Update, broker_key};
 use kr_metadata::configs::{Scope, validate_broker_change};
 use kr_metadata::image::ResourceType;
 use kr_wire::error_code::ErrorCode;
@@ -18,6 +19,8 @@ use crate::view::ClusterView;
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
 const SET: i8 = 0;
+/// `OpType` that removes the value.
+const DELETE: i8 = 1;
 
 /// Function that checks the changes of this broker's configs against its listeners.
 type ListenerCheck<'a> = &'a dyn Fn(&[(&str, Option<&str>)]) -> Result<(), String>;
@@ -52,7 +55,11 @@ fn check_increments(
     let decisions = request.resources.iter().map(|r| {
         // Only the controller knows the result of appending or subtracting values.
         let is_set = |c: &AlterableConfig| c.config_operation == SET;
-        let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| is_set(c))));
+        // As in Kafka, deleting a key that cannot have a dynamic value succeeds.
+        let is_static =
+            |c: &AlterableConfig| broker_key(&c.name).is_some_and(|key| key.update == Update::ReadOnly);
+        let checked = r.configs.iter().filter(|c| c.config_operation != DELETE || !is_static(c));
+        let changes = checked.map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| is_set(c))));
         check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
     });
     decisions.collect()
@@ -97,7 +104,6 @@ mod tests {
     use super::*;
 
     const NODE: NodeId = NodeId(2);
-    const DELETE: i8 = 1;
 
     fn resource(
         kind: ResourceType,
@@ -162,6 +168,11 @@ mod tests {
             let set = resource(ResourceType::Broker, "2", SET, key, Some(value));
             assert_eq!(codes(vec![set]), Some(vec![ErrorCode::INVALID_REQUEST]), "{key}");
         }
+    }
+
+    #[test]
+    fn key_that_needs_a_restart_can_be_deleted() {
+        assert_eq!(codes(vec![resource(ResourceType::Broker, "2", DELETE, "num.partitions", None)]), None);
     }
 
     #[test]

@@ -21,6 +21,9 @@ use crate::quota::{QuotaKind, throttle_millis};
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
 
+/// First version that identifies topics by id.
+const FIRST_BY_ID: i16 = 13;
+
 /// Handles Fetch on the broker listener.
 pub(crate) fn handle(
     view: &ClusterView<'_>,
@@ -29,7 +32,7 @@ pub(crate) fn handle(
     request: &FetchRequest,
 ) -> Answer {
     let (now, throttle_time_ms) = (view.now, throttle_millis(ctx.throttle_time));
-    let plan = match replicas.fetch_sessions.plan(request, now.mono) {
+    let plan = match replicas.fetch_sessions.plan(request, ctx.version >= FIRST_BY_ID, now.mono) {
         Ok(plan) => plan,
         Err(error) => {
             let response: FetchResponse<Piece> =

@@ -48,8 +48,8 @@ pub(crate) fn deny(_: &InitProducerIdRequest, code: ErrorCode, _version: i16) ->
 /// Returns the current producer if the request recovers from an error. Id and epoch must be both set or both absent.
 fn expected(request: &InitProducerIdRequest) -> Result<Option<Producer>, ErrorCode> {
     match (ProducerId::from_wire(request.producer_id.0), request.producer_epoch) {
-        (None, ..0) => Ok(None),
-        (Some(id), epoch @ 0..) => Ok(Some(Producer { id, epoch })),
+        (None, -1) => Ok(None),
+        (Some(id), epoch) if epoch != -1 => Ok(Some(Producer { id, epoch })),
         _ => Err(ErrorCode::INVALID_REQUEST),
     }
 }

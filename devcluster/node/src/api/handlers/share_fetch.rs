@@ -25,7 +25,7 @@ use crate::broker::Broker;
 use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
-use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember};
+use crate::broker::share::sessions::{BEGINS, ENDS, SessionChange, ShareMember};
 use crate::fault_rules::errors::Timing;
 use crate::partition_key::PartitionKey;
 use crate::quota::QuotaKind;
@@ -75,6 +75,9 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
     let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let deadline = view.now.mono + max_wait;
+    let known = if change.epoch == BEGINS { &[] } else { driver.shares.sessions.partitions(&member) };
+    let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
+    let added = change.added.iter().copied().filter(is_new).collect();
     let partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
     let ends_session = request.share_session_epoch == ENDS;
     let access = view.access(ctx);
@@ -90,7 +93,7 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
         Err(code) => return refused(code),
         Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), asked),
         Ok(partitions) => {
-            let mut wait = wait(view, &request, &member, partitions);
+            let mut wait = ShareFetchWait { added, ..wait(view, &request, &member, partitions) };
             wait.partitions.retain(|key| denial(key).map(|denied| wait.denied.push(denied)).is_none());
             (Stage::Fetching(wait), asked)
         }
@@ -137,6 +140,7 @@ fn wait(
         max_bytes: usize::try_from(max_bytes).unwrap_or(0),
         acquire,
         partitions,
+        added: Vec::new(),
         denied: Vec::new(),
     }
 }

@@ -134,8 +134,7 @@ impl GroupDriver<'_> {
         let now = self.env.now;
         let cluster = cluster_metadata::is_needed_for(&request).then(|| self.metadata_for_groups());
         let Some((shard, token)) = self.groups.coordinators.accept(partition, to) else {
-            let code = self.groups.coordinators.missing(self.quorum.image());
-            let response = request.refuse(code, caller.api_version);
+            let response = request.refuse(ErrorCode::NOT_COORDINATOR, caller.api_version);
             return self.group_replied(to.0, to.1, response);
         };
         if let Some(cluster) = cluster {

@@ -135,12 +135,14 @@ fn produce(
     if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
         return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
     }
+    let log_start = partition_state.log.start_offset();
     partition_state.writable(acks == -1).map_err(|why| match why {
-        NotWritable::NotLeader => ErrorCode::NOT_LEADER_OR_FOLLOWER,
-        NotWritable::NotEnoughReplicas => ErrorCode::NOT_ENOUGH_REPLICAS,
+        NotWritable::NotLeader => Failure::code(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+        NotWritable::NotEnoughReplicas => {
+            Failure { log_start: Some(log_start), ..Failure::code(ErrorCode::NOT_ENOUGH_REPLICAS) }
+        }
     })?;
     let first_write = first_write(&header, ctx.version);
-    let log_start = partition_state.log.start_offset();
     if let Some(write) = first_write {
         let checked = partition_state.check_first_write(write);
         checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;

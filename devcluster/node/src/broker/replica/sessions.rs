@@ -68,7 +68,9 @@ struct Session {
     /// Partitions that may have news. Only maintained for followers.
     due: BTreeSet<Asked>,
     last_used: Mono,
-    /// Partition after which the next response starts.
+    /// Next value for [`Cached::turn`].
+    next_turn: u32,
+    /// Partition after which the next response to a follower starts.
     rotation: Option<Asked>,
 }
 
@@ -79,6 +81,8 @@ struct Cached {
     /// High watermark, last stable offset and log start offset. Unknown ones are -1, which takes half the memory of `None`.
     offsets: [i64; 3],
     failed: bool,
+    /// Place in the order of a consumer's partitions. As in Kafka, new ones and those that were served go last.
+    turn: u32,
 }
 
 /// Fields of a [`FetchPartition`] that a session stores. It omits the index, and the fields that only the quorum uses.
@@ -131,11 +135,11 @@ impl FetchSessions {
         self.of_followers.remove(&id);
     }
 
-    /// Determines the complete content of a request.
+    /// Determines the complete content of a request. `by_id` is true if its version identifies topics by id.
     ///
     /// # Errors
     /// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
-    pub(crate) fn plan(&mut self, request: &FetchRequest, now: Mono) -> Result<Plan, ErrorCode> {
+    pub(crate) fn plan(&mut self, request: &FetchRequest, by_id: bool, now: Mono) -> Result<Plan, ErrorCode> {
         match request.session_epoch {
             // The client closes its session, or has none.
             -1 => {
@@ -149,10 +153,11 @@ impl FetchSessions {
             0 => {
                 self.remove(request.session_id);
                 let partitions = asked(request);
-                let (may_wait, session_id) = (!partitions.is_empty(), self.open(request, &partitions, now));
+                let (may_wait, session_id) =
+                    (!partitions.is_empty(), self.open(request, &partitions, by_id, now));
                 Ok(Plan { partitions, may_wait, session_id, incremental: false })
             }
-            epoch => self.update(request, epoch, now),
+            epoch => self.update(request, epoch, by_id, now),
         }
     }
 
@@ -175,10 +180,15 @@ impl FetchSessions {
         implied
     }
 
-    fn open(&mut self, request: &FetchRequest, partitions: &[(TopicRef, FetchPartition)], now: Mono) -> i32 {
-        let by_id = partitions.iter().any(|(topic, _)| matches!(topic, TopicRef::Id(_)));
+    fn open(
+        &mut self,
+        request: &FetchRequest,
+        partitions: &[(TopicRef, FetchPartition)],
+        by_id: bool,
+        now: Mono,
+    ) -> i32 {
         let follower = request.replica.filter(|_| by_id).map(|replica| replica.id);
-        if partitions.is_empty() || !self.make_room(partitions.len(), follower.is_some(), now) {
+        if !self.make_room(partitions.len(), follower.is_some(), now) {
             return 0;
         }
         let id = loop {
@@ -194,6 +204,7 @@ impl FetchSessions {
             follower,
             due: BTreeSet::new(),
             last_used: now,
+            next_turn: 0,
             rotation: None,
         };
         partitions
@@ -230,16 +241,19 @@ impl FetchSessions {
         }
     }
 
-    fn update(&mut self, request: &FetchRequest, epoch: i32, now: Mono) -> Result<Plan, ErrorCode> {
+    fn update(
+        &mut self,
+        request: &FetchRequest,
+        epoch: i32,
+        by_id: bool,
+        now: Mono,
+    ) -> Result<Plan, ErrorCode> {
         let id = request.session_id;
         let session = self.sessions.get_mut(&id).ok_or(ErrorCode::FETCH_SESSION_ID_NOT_FOUND)?;
         if session.next_epoch != epoch {
             return Err(ErrorCode::INVALID_FETCH_SESSION_EPOCH);
         }
-        let other_kind = |topic: &TopicRef| matches!(topic, TopicRef::Id(_)) != session.by_id;
-        if request.topics.iter().any(|t| other_kind(&t.topic))
-            || request.forgotten.iter().any(|t| other_kind(&t.topic))
-        {
+        if by_id != session.by_id {
             return Err(ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR);
         }
         session.next_epoch = if epoch == i32::MAX { 1 } else { epoch + 1 };
@@ -255,6 +269,10 @@ impl FetchSessions {
             .into_iter()
             .for_each(|(topic, partition)| session.ask((topic, partition.index), partition));
         let may_wait = !session.partitions.is_empty();
+        if !may_wait && session.follower.is_none() {
+            self.remove(id);
+            return Ok(Plan { partitions: Vec::new(), may_wait, session_id: 0, incremental: false });
+        }
         Ok(Plan { partitions: session.rotated(), may_wait, session_id: id, incremental: true })
     }
 
@@ -310,8 +328,10 @@ impl FetchSessions {
         cached.offsets = offsets;
         // An error is repeated in each response until the client reacts to it.
         cached.failed = !answer.error.is_ok();
-        if has_records {
+        if has_records && session.follower.is_some() {
             session.rotation = Some(key);
+        } else if has_records && incremental {
+            (cached.turn, session.next_turn) = (session.next_turn, session.next_turn.wrapping_add(1));
         }
         news || !incremental
     }
@@ -324,20 +344,28 @@ impl Session {
             self.due.insert(key.clone());
         }
         let request = FetchPosition::of(request);
-        let cached =
-            self.partitions.entry(key).or_insert(Cached { request, offsets: [-1; 3], failed: false });
+        let cached = self.partitions.entry(key).or_insert(Cached {
+            request,
+            offsets: [-1; 3],
+            failed: false,
+            turn: self.next_turn,
+        });
+        self.next_turn = self.next_turn.wrapping_add(1);
         cached.request = request;
     }
 
     /// Returns the partitions to read, starting after the one that was served last, so that each of them gets its turn.
     fn rotated(&self) -> Vec<(TopicRef, FetchPartition)> {
-        let all =
-            || self.partitions.iter().map(|(key, cached)| (key.0.clone(), cached.request.to_request(key.1)));
+        if self.follower.is_none() {
+            let mut all: Vec<_> = self.partitions.iter().collect();
+            all.sort_by_key(|(_, cached)| cached.turn.wrapping_sub(self.next_turn));
+            return all
+                .into_iter()
+                .map(|(key, cached)| (key.0.clone(), cached.request.to_request(key.1)))
+                .collect();
+        }
         let due = |key: &Asked| Some((key.0.clone(), self.partitions.get(key)?.request.to_request(key.1)));
-        let mut partitions: Vec<(TopicRef, FetchPartition)> = match self.follower {
-            Some(_) => self.due.iter().filter_map(due).collect(),
-            None => all().collect(),
-        };
+        let mut partitions: Vec<(TopicRef, FetchPartition)> = self.due.iter().filter_map(due).collect();
         if let Some((topic, index)) = &self.rotation {
             let served = partitions.partition_point(|(t, partition)| (t, &partition.index) <= (topic, index));
             partitions.rotate_left(served);
@@ -384,10 +412,12 @@ mod tests {
     #[test]
     fn session_keeps_the_requested_partitions() {
         let mut s = sessions(10);
-        let first = s.plan(&request(0, 0, vec![partition(0, 5), partition(1, 6)]), Mono(0)).expect("opens");
+        let first =
+            s.plan(&request(0, 0, vec![partition(0, 5), partition(1, 6)]), false, Mono(0)).expect("opens");
         assert_ne!(first.session_id, 0);
         assert!(!first.incremental);
-        let next = s.plan(&request(first.session_id, 1, vec![partition(1, 9)]), Mono(1)).expect("goes on");
+        let next =
+            s.plan(&request(first.session_id, 1, vec![partition(1, 9)]), false, Mono(1)).expect("goes on");
         assert!(next.incremental);
         assert_eq!(next.partitions[1].1.fetch_offset, Offset(9));
         assert_eq!(next.partitions[0].1.fetch_offset, Offset(5));
@@ -396,28 +426,36 @@ mod tests {
     #[test]
     fn session_refuses_a_wrong_epoch_and_an_unknown_id() {
         let mut s = sessions(10);
-        let id = s.plan(&request(0, 0, vec![partition(0, 0)]), Mono(0)).expect("opens").session_id;
-        assert_eq!(s.plan(&request(id, 2, vec![]), Mono(0)), Err(ErrorCode::INVALID_FETCH_SESSION_EPOCH));
-        assert_eq!(s.plan(&request(id + 1, 1, vec![]), Mono(0)), Err(ErrorCode::FETCH_SESSION_ID_NOT_FOUND));
+        let id = s.plan(&request(0, 0, vec![partition(0, 0)]), false, Mono(0)).expect("opens").session_id;
+        assert_eq!(
+            s.plan(&request(id, 2, vec![]), false, Mono(0)),
+            Err(ErrorCode::INVALID_FETCH_SESSION_EPOCH)
+        );
+        assert_eq!(
+            s.plan(&request(id + 1, 1, vec![]), false, Mono(0)),
+            Err(ErrorCode::FETCH_SESSION_ID_NOT_FOUND)
+        );
     }
 
     #[test]
     fn forgotten_partition_leaves_the_session() {
         let mut s = sessions(10);
         let id = s
-            .plan(&request(0, 0, vec![partition(0, 0), partition(1, 0)]), Mono(0))
+            .plan(&request(0, 0, vec![partition(0, 0), partition(1, 0)]), false, Mono(0))
             .expect("opens")
             .session_id;
         let mut forget = request(id, 1, vec![]);
         forget.forgotten =
             vec![ForgottenTopic { topic: TopicRef::Name("orders".into()), partitions: vec![PartitionId(0)] }];
-        assert_eq!(indexes(&s.plan(&forget, Mono(0)).expect("goes on")), [1]);
+        assert_eq!(indexes(&s.plan(&forget, false, Mono(0)).expect("goes on")), [1]);
+        (forget.session_epoch, forget.forgotten[0].partitions[0]) = (2, PartitionId(1));
+        assert_eq!(s.plan(&forget, false, Mono(0)).expect("ends").session_id, 0);
     }
 
     #[test]
     fn incremental_response_omits_unchanged_partitions() {
         let mut s = sessions(10);
-        let id = s.plan(&request(0, 0, vec![partition(0, 0)]), Mono(0)).expect("opens").session_id;
+        let id = s.plan(&request(0, 0, vec![partition(0, 0)]), false, Mono(0)).expect("opens").session_id;
         let topic = TopicRef::Name("orders".into());
         let at = |offset| FetchPartitionResponse::<bytes::Bytes> {
             high_watermark: Some(Offset(offset)),
@@ -432,11 +470,11 @@ mod tests {
     fn partition_served_last_comes_last_next_time() {
         let mut s = sessions(10);
         let three = vec![partition(0, 0), partition(1, 0), partition(2, 0)];
-        let id = s.plan(&request(0, 0, three), Mono(0)).expect("opens").session_id;
+        let id = s.plan(&request(0, 0, three), false, Mono(0)).expect("opens").session_id;
         let records = Some(bytes::Bytes::from_static(b"batch"));
         let answer = FetchPartitionResponse { index: PartitionId(1), records, ..Default::default() };
-        s.remember(id, false, &TopicRef::Name("orders".into()), &answer);
-        assert_eq!(indexes(&s.plan(&request(id, 1, vec![]), Mono(0)).expect("goes on")), [2, 0, 1]);
+        s.remember(id, true, &TopicRef::Name("orders".into()), &answer);
+        assert_eq!(indexes(&s.plan(&request(id, 1, vec![]), false, Mono(0)).expect("goes on")), [0, 2, 1]);
     }
 
     #[test]
@@ -449,14 +487,14 @@ mod tests {
             ..request(id, epoch, Vec::new())
         };
         let three = vec![partition(0, 0), partition(1, 0), partition(2, 0)];
-        let first = s.plan(&fetch(0, 0, three), Mono(5)).expect("opens");
+        let first = s.plan(&fetch(0, 0, three), true, Mono(5)).expect("opens");
         let id = first.session_id;
         assert_eq!(indexes(&first), [0, 1, 2]);
         s.settled(id, &topic, PartitionId(0));
         s.settled(id, &topic, PartitionId(1));
-        assert_eq!(indexes(&s.plan(&fetch(id, 1, vec![]), Mono(6)).expect("goes on")), [2]);
+        assert_eq!(indexes(&s.plan(&fetch(id, 1, vec![]), true, Mono(6)).expect("goes on")), [2]);
         s.settled(id, &topic, PartitionId(2));
-        let idle = s.plan(&fetch(id, 2, vec![]), Mono(7)).expect("goes on");
+        let idle = s.plan(&fetch(id, 2, vec![]), true, Mono(7)).expect("goes on");
         assert!(idle.partitions.is_empty() && idle.may_wait);
 
         let due = s.partition_changed(&topic, PartitionId(1));
@@ -465,20 +503,24 @@ mod tests {
         assert_eq!(due, [expected]);
         assert_eq!(s.partition_changed(&topic, PartitionId(1)), [], "it is due already");
         assert_eq!(s.partition_changed(&topic, PartitionId(3)), [], "nobody fetches it");
-        let next = s.plan(&fetch(id, 3, vec![partition(2, 9)]), Mono(8)).expect("goes on");
+        let next = s.plan(&fetch(id, 3, vec![partition(2, 9)]), true, Mono(8)).expect("goes on");
         assert_eq!(indexes(&next), [1, 2]);
     }
 
     #[test]
     fn full_cache_keeps_its_sessions_unless_they_are_idle_or_smaller() {
         let mut s = sessions(1);
-        let first = s.plan(&request(0, 0, vec![partition(0, 0)]), Mono(0)).expect("opens").session_id;
-        let same_size = s.plan(&request(0, 0, vec![partition(1, 0)]), Mono(1)).expect("no slot");
+        let first = s.plan(&request(0, 0, vec![partition(0, 0)]), false, Mono(0)).expect("opens").session_id;
+        let same_size = s.plan(&request(0, 0, vec![partition(1, 0)]), false, Mono(1)).expect("no slot");
         assert_eq!(same_size.session_id, 0);
-        let larger = s.plan(&request(0, 0, vec![partition(1, 0), partition(2, 0)]), Mono(1)).expect("opens");
+        let larger =
+            s.plan(&request(0, 0, vec![partition(1, 0), partition(2, 0)]), false, Mono(1)).expect("opens");
         assert_ne!(larger.session_id, 0);
-        assert_eq!(s.plan(&request(first, 1, vec![]), Mono(1)), Err(ErrorCode::FETCH_SESSION_ID_NOT_FOUND));
+        assert_eq!(
+            s.plan(&request(first, 1, vec![]), false, Mono(1)),
+            Err(ErrorCode::FETCH_SESSION_ID_NOT_FOUND)
+        );
         let late = Mono(0) + EVICTION_IDLE + Duration::from_secs(2);
-        assert_ne!(s.plan(&request(0, 0, vec![partition(3, 0)]), late).expect("opens").session_id, 0);
+        assert_ne!(s.plan(&request(0, 0, vec![partition(3, 0)]), false, late).expect("opens").session_id, 0);
     }
 }

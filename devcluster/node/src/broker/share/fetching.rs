@@ -77,7 +77,20 @@ impl ShareDriver<'_> {
                 }
             }
         }
-        (is_late || !fetched.is_empty()).then_some(fetched)
+        if fetched.is_empty() && !is_late {
+            return None;
+        }
+        for key in &wait.added {
+            if fetched.iter().all(|other| other.key != *key) {
+                fetched.push(FetchedPartition {
+                    key: *key,
+                    code: ErrorCode::NONE,
+                    records: Bytes::new(),
+                    acquired: Vec::new(),
+                });
+            }
+        }
+        Some(fetched)
     }
 
     /// Acquires records from what was read. If the group must see none of it, it reads on.

@@ -61,6 +61,8 @@ pub(crate) struct ShareFetchWait {
     pub(crate) max_bytes: usize,
     pub(crate) acquire: AcquireRequest,
     pub(crate) partitions: Vec<PartitionKey>,
+    /// Partitions that are new in the session. The response names them even without records.
+    pub(crate) added: Vec<PartitionKey>,
     /// Partitions of the session that the member may not read.
     pub(crate) denied: Vec<(PartitionKey, ErrorCode)>,
 }

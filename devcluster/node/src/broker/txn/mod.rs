@@ -164,8 +164,7 @@ impl TxnDriver<'_> {
     ) {
         let now = self.env.now;
         let Some((shard, token)) = self.transactions.coordinators.accept(partition, to) else {
-            let code = self.transactions.coordinators.missing(self.quorum.image());
-            return self.transaction_replied(to.0, to.1, request.refuse(code));
+            return self.transaction_replied(to.0, to.1, request.refuse(ErrorCode::NOT_COORDINATOR));
         };
         let mut spare = self.transactions.producer_ids.peek();
         let had_spare = spare.is_some();

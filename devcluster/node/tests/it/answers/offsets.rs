@@ -81,7 +81,7 @@ fn deleted_offsets_topic_stays_deleted_until_a_group_needs_a_coordinator() {
     solo.run_for(Duration::from_secs(5));
     let code = metadata(&mut solo, "__consumer_offsets", false).topics[0].error_code;
     assert_eq!(ErrorCode(code), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-    assert_eq!(committed(&mut solo, &[orders], 4), [(orders, ErrorCode::COORDINATOR_NOT_AVAILABLE)]);
+    assert_eq!(committed(&mut solo, &[orders], 4), [(orders, ErrorCode::NOT_COORDINATOR)]);
     commit_at_coordinator(&mut solo, orders, 5);
     assert_eq!(fetched(&mut solo, None), [(orders, ErrorCode::NONE, 5)]);
 }

@@ -21,6 +21,8 @@ pub(super) struct Subscriber {
     pub(super) instance_id: Option<String>,
     /// Existing topics that the member subscribes to.
     pub(super) topics: BTreeSet<TopicId>,
+    /// Names in the subscription that are no topic. In Kafka, they also make subscriptions different.
+    pub(super) missing_topics: BTreeSet<String>,
     /// Previous target assignment.
     pub(super) previous: Partitions,
 }
@@ -35,11 +37,13 @@ pub(super) fn assign(assignor: Assignor, members: &[Subscriber], cluster: &Clust
         .flat_map(|member| &member.topics)
         .filter_map(|id| Some((*id, cluster.topic_by_id(*id)?.partition_count())))
         .collect();
-    let same_topics = members.windows(2).all(|pair| pair[0].topics == pair[1].topics);
+    let same_topics = members
+        .windows(2)
+        .all(|pair| pair[0].topics == pair[1].topics && pair[0].missing_topics == pair[1].missing_topics);
     match assignor {
         Assignor::Range => range::assign(members, &topics),
         Assignor::Uniform if same_topics => uniform::assign(members, &topics),
-        Assignor::Uniform => uniform_mixed::assign(members, &topics),
+        Assignor::Uniform => uniform_mixed::assign(&uniform::in_kafkas_order(members), &topics),
     }
 }
 

@@ -21,7 +21,13 @@ fn cluster(partitions: &[usize]) -> ClusterMetadata {
 
 fn member(name: &str, topics: &[u128]) -> Subscriber {
     let topics = topics.iter().map(|topic| id(*topic)).collect();
-    Subscriber { id: name.into(), instance_id: None, topics, previous: Partitions::new() }
+    Subscriber {
+        id: name.into(),
+        instance_id: None,
+        topics,
+        missing_topics: Default::default(),
+        previous: Partitions::new(),
+    }
 }
 
 /// Returns the members with their new target assignment as the previous one.

@@ -56,7 +56,7 @@ fn previous(member: &Subscriber) -> impl Iterator<Item = (TopicId, PartitionId)>
 }
 
 /// Sorts members like the `HashMap` that Kafka keeps them in, so that each gets the same partitions as from Kafka.
-fn in_kafkas_order(members: &[Subscriber]) -> Vec<&Subscriber> {
+pub(super) fn in_kafkas_order(members: &[Subscriber]) -> Vec<&Subscriber> {
     let mut buckets = 16usize;
     while members.len() > buckets / 4 * 3 {
         buckets *= 2;
@@ -80,6 +80,7 @@ mod tests {
             id: id.into(),
             instance_id: None,
             topics: BTreeSet::new(),
+            missing_topics: BTreeSet::new(),
             previous: Default::default(),
         };
         let members = ["range", "uniform"].map(member);

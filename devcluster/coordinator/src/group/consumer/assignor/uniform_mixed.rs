@@ -24,7 +24,7 @@ struct Balance {
 }
 
 /// Computes the target assignment.
-pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) -> Targets {
+pub(super) fn assign(members: &[&Subscriber], topics: &BTreeMap<TopicId, i32>) -> Targets {
     let mut balance = Balance::new(members, topics);
     balance.assign_free_partitions(members, topics);
     for _ in 0..MAX_ROUNDS {
@@ -43,7 +43,7 @@ pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) ->
 }
 
 impl Balance {
-    fn new(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) -> Self {
+    fn new(members: &[&Subscriber], topics: &BTreeMap<TopicId, i32>) -> Self {
         let subscribers = |topic: &TopicId| -> Vec<usize> {
             let all = members.iter().enumerate();
             all.filter(|(_, member)| member.topics.contains(topic)).map(|(index, _)| index).collect()
@@ -62,7 +62,7 @@ impl Balance {
 
     /// Returns the previous partitions to the members, then gives each free partition to the subscriber with the fewest
     /// partitions.
-    fn assign_free_partitions(&mut self, members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) {
+    fn assign_free_partitions(&mut self, members: &[&Subscriber], topics: &BTreeMap<TopicId, i32>) {
         let mut free: Vec<(TopicId, PartitionId)> = Vec::new();
         for (topic, count) in topics {
             for partition in (0..*count).map(PartitionId) {
