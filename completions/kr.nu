@@ -309,6 +309,9 @@ module completions {
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --port: string            # Port of the first broker, which the others follow, or a list with the port of each broker [default: the port in the property `listeners`, or free ports]
+    --broker-property: string # Like --set, but skip an unknown property with a warning, as Apache Kafka does; may be repeated
+    --fresh                   # Start a new cluster even inside `kr dev run`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
@@ -333,6 +336,29 @@ module completions {
     --topic: string           # Delete this topic if it exists; may be repeated
     --rule: string            # Remove this fault rule, and fail if it never fired; may be repeated
     --heal                    # If nodes, links or disks have faults, undo all faults and wait until the cluster is ready
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  # Print the log of one test, and then the requests that were refused during it
+  export extern "kr dev fixture log" [
+    --since-ms: string        # Start of the test, in milliseconds since 1970
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated

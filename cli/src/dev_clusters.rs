@@ -1,6 +1,8 @@
 //! Access to the clusters of `kr dev`, which `kr migrate` and `kr tui` use too: their directories, their supervisors, and
 //! temporary clusters.
 
+use std::fs::DirBuilder;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::PathBuf;
 
 use kr_devcluster::{
@@ -34,6 +36,29 @@ pub fn root(context: &Context) -> Result<PathBuf, CliError> {
     std::path::absolute(&dir).map_err(|error| {
         CliError::new(Kind::Config, format!("{} is not a valid path", dir.display())).caused_by(error)
     })
+}
+
+/// Selects a private temporary directory for the clusters if the user's data directory cannot be written, as in many CI
+/// containers. A directory that `$KR_DATA_DIR` names is never replaced.
+pub fn ensure_writable_root(context: &mut Context) -> Result<(), CliError> {
+    let environment = &mut context.environment;
+    let create = |dir: &PathBuf| DirBuilder::new().recursive(true).mode(0o700).create(dir);
+    let is_writable =
+        |dir: PathBuf| create(&dir).is_ok() && rustix::fs::access(&dir, rustix::fs::Access::WRITE_OK).is_ok();
+    if environment.var("KR_DATA_DIR").is_some() || environment.data_dir().is_some_and(is_writable) {
+        return Ok(());
+    }
+    let user = rustix::process::geteuid().as_raw();
+    let dir = PathBuf::from(environment.var("TMPDIR").unwrap_or("/tmp")).join(format!("kr-{user}"));
+    // Another user may have created the name.
+    let created = create(&dir).and_then(|()| dir.symlink_metadata());
+    if !created.is_ok_and(|found| found.is_dir() && found.uid() == user && found.mode() & 0o022 == 0) {
+        let message =
+            format!("cannot write to the home directory, or create the private directory {}", dir.display());
+        return Err(CliError::failed(message).hint("choose a directory that can be written with KR_DATA_DIR"));
+    }
+    environment.set("KR_DATA_DIR", dir.display().to_string());
+    Ok(())
 }
 
 /// Returns the directory of a cluster, which may not exist.
@@ -80,12 +105,12 @@ pub fn temporary_name() -> String {
 /// Suffix for the name of a temporary cluster that is already in use.
 pub const NAME_SUFFIX: &str = "-2";
 
-/// Starts a cluster for this process on free ports and under an unused name. The caller ends it with [`Cluster::crash`];
+/// Starts a cluster for this process under an unused name. The caller ends it with [`Cluster::crash`];
 /// if the process is killed before, the next one deletes the data.
 pub async fn start_temporary(spec: Spec, context: &Context) -> Result<Cluster, CliError> {
     remove_leftovers(context).await?;
     let root = root(context)?;
-    let mut spec = Spec { name: temporary_name(), port: Some(0), ephemeral: true, ..spec };
+    let mut spec = Spec { name: temporary_name(), port: spec.port.or(Some(0)), ephemeral: true, ..spec };
     loop {
         match up(&root, &spec).await {
             Ok(Up::Started(cluster)) => return Ok(cluster),

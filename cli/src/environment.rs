@@ -73,6 +73,11 @@ impl Environment {
         self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
+    /// Sets a variable for the rest of the command, and for the command of `kr dev run`.
+    pub(crate) fn set(&mut self, name: &str, value: String) {
+        self.variables.insert(name.to_owned(), value);
+    }
+
     /// Returns true if a variable is set to an empty value.
     pub fn is_empty(&self, name: &str) -> bool {
         self.variables.get(name).is_some_and(|value| value.trim().is_empty())

@@ -90,7 +90,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         Err(error) => return finish_parse(&error, &args, &mut io),
     };
     let _zone = zone::choose(cli.global.utc);
-    let config = match Config::load(&cli.global, &environment) {
+    // A fixture must start whatever the user has configured.
+    let isolated = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
+    let config = match Config::load(&cli.global, isolated.as_ref().unwrap_or(&environment)) {
         Ok(config) => config,
         Err(mut error) => {
             // In other tools, `-c` and `--config` have other meanings.

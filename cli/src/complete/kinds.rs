@@ -169,7 +169,7 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("dev partition", &["GROUP"], TARGETS),
     ("dev", &["--name"], &[Kind::DevClusters]),
     ("dev", &["--user", "USER", "PRINCIPAL"], &[Kind::DevUsers]),
-    ("dev", &["--set"], &[Pairs(&Kind::BrokerConfigs)]),
+    ("dev", &["--set", "--broker-property"], &[Pairs(&Kind::BrokerConfigs)]),
     ("dev", &["API"], &[Kind::Apis]),
     ("dev", &["ERROR"], &[Kind::Errors]),
     ("dev", &["NODE"], &[Kind::DevNodes]),

@@ -395,6 +395,11 @@ fn without_servers(file: &Path, properties: &[Property]) -> CliError {
     error.hint("specify the cluster with -b HOST:PORT or -c CONTEXT")
 }
 
+/// Returns the environment variable that sets a client property.
+pub(crate) fn variable_of_property(name: &str) -> String {
+    format!("KR_{}", name.to_uppercase().replace('.', "_"))
+}
+
 /// Splits a comma-separated list of servers.
 pub fn split(servers: &str) -> Vec<String> {
     servers.split(',').map(str::trim).filter(|server| !server.is_empty()).map(str::to_owned).collect()
@@ -515,7 +520,7 @@ impl Layers<'_> {
         names
             .filter(|name| *name != "bootstrap.servers")
             .filter_map(|name| {
-                let variable = format!("KR_{}", name.to_uppercase().replace('.', "_"));
+                let variable = variable_of_property(name);
                 let value = self.environment.var(&variable)?.to_owned();
                 let source = ValueSource::Variable(variable);
                 Some(Property { key: name.to_owned(), value: SourcedValue { value, source } })

@@ -4,6 +4,7 @@
 //! with `managed_by`. `kr dev` never changes or removes other contexts.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
 use kr_client::options::secret::redact;
@@ -176,7 +177,7 @@ impl Store {
     pub fn read(file: &Path, must_exist: bool) -> Result<Self, CliError> {
         let text = match kr_text::file::read_toml(file) {
             Ok(text) => text,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound && !must_exist => String::new(),
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) && !must_exist => String::new(),
             Err(error) => {
                 let message = format!("cannot read the configuration {}", file.display());
                 let wrong = CliError::new(Kind::Config, message).caused_by(error);

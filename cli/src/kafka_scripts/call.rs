@@ -20,6 +20,9 @@ use crate::output::Format;
 const API_TIMEOUT: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
+/// Names of the option that sets a client property.
+pub(super) const CLIENT_PROPERTY: &str = "command-property producer-property consumer-property";
+
 /// Result of a script.
 pub(super) type ScriptRun<'a> = Pin<Box<dyn Future<Output = Result<(), ScriptError>> + 'a>>;
 
@@ -78,6 +81,7 @@ impl Call {
             command_config: options
                 .value("command-config c producer.config consumer.config")?
                 .map(Into::into),
+            properties: options.values(CLIENT_PROPERTY),
             ..GlobalArgs::default()
         };
         let has_address = !global.bootstrap.is_empty() || !global.bootstrap_controllers.is_empty();
@@ -94,7 +98,8 @@ impl Call {
         Ok(())
     }
 
-    fn property(&self, key: &str) -> Option<&str> {
+    /// Returns a client property of the options or their file.
+    pub(super) fn property(&self, key: &str) -> Option<&str> {
         let values = self.context.config.properties().filter(|(name, _)| *name == key);
         values.last().map(|(_, value)| value.value.trim())
     }
@@ -112,7 +117,13 @@ impl Call {
 
     /// Runs a command of `kr` with the streams of the script.
     pub(super) async fn run(&mut self, words: &[&str]) -> Result<(), ScriptError> {
-        let line = ["kr"].iter().chain(words).map(OsString::from).collect();
+        let line: Vec<OsString> = ["kr"].iter().chain(words).map(OsString::from).collect();
+        // The values come from the user, so a line that does not parse is no bug.
+        if let Err(error) = crate::tree::parse(&line) {
+            let text = error.to_string();
+            let reason = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
+            return Err(CliError::usage(reason.split_whitespace().collect::<Vec<_>>().join(" ")).into());
+        }
         match (self.context.program.run_nested)(line, &mut self.context).await? {
             Exit::DONE => Ok(()),
             Exit::INTERRUPTED => Err(CliError::new(Kind::Interrupted, "interrupted").into()),
@@ -147,6 +158,12 @@ impl Call {
             }
             (outcome, document) => outcome.and_then(|()| Ok(document.map_err(unreadable)?)),
         }
+    }
+
+    /// Prints a line with names from the cluster, which must not affect a terminal.
+    pub(super) fn print_escaped(&mut self, line: &str) -> Result<(), ScriptError> {
+        let parts: Vec<_> = line.split('\t').map(kr_text::escape::escape).collect();
+        self.print(&parts.join("\t"))
     }
 
     /// Prints a line to standard output.

@@ -16,10 +16,11 @@ pub(super) const ID_OPTIONS: &str = "bootstrap-server= b= bootstrap-controller= 
 pub(super) const QUORUM_OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= status";
 pub(super) const READY_OPTIONS: &str = "b= z= config= c=";
 
+/// Item of `kr broker list`.
 #[derive(Deserialize)]
-struct ListedBroker {
-    id: i32,
-    address: Option<String>,
+pub(super) struct ListedBroker {
+    pub(super) id: i32,
+    pub(super) address: Option<String>,
     rack: Option<String>,
     fenced: Option<bool>,
 }
@@ -53,7 +54,7 @@ struct QuorumReplica {
     role: String,
 }
 
-async fn active_brokers(call: &mut Call) -> Result<Vec<ListedBroker>, ScriptError> {
+pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ListedBroker>, ScriptError> {
     let mut brokers: Vec<ListedBroker> = call.items(&["broker", "list"]).await?;
     brokers.retain(|broker| broker.address.is_some() && broker.fenced != Some(true));
     Ok(brokers)
@@ -135,7 +136,10 @@ pub(super) async fn quorum(call: &mut Call) -> Result<(), ScriptError> {
 
 /// Runs `cub kafka-ready BROKERS SECONDS`, which waits for that many brokers.
 pub(super) async fn ready(call: &mut Call) -> Result<(), ScriptError> {
-    call.options.subcommand(&["kafka-ready"])?;
+    if call.options.subcommand(&["kafka-ready", "zk-ready"])? == "zk-ready" {
+        call.context.note("the cluster needs no ZooKeeper, so it is not checked");
+        return Ok(());
+    }
     let mut number = || call.options.operand().and_then(|word| word.parse::<u32>().ok());
     let (Some(wanted), Some(seconds)) = (number(), number()) else {
         return Err(call.options.missing("the number of brokers and a timeout in seconds").into());

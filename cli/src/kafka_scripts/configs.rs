@@ -1,79 +1,135 @@
-//! `kafka-configs --alter --add-config`: sets configs of a topic, and SCRAM credentials of a user.
+//! `kafka-configs`: describes and changes the configs of topics, brokers and groups. [`super::users`] has users and clients.
 
-use std::io::Cursor;
+use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget};
+use kr_collections::OrderBy as _;
+use kr_ops::config::entity::{Entity, own_source};
 
 use super::call::{Call, ScriptError, words};
-use super::options::pairs;
+use super::cluster::active_brokers;
+use super::options::{ScriptOptions, pairs};
+use super::topics::matching;
+use super::users::{self, ConfigEdits, EntityName};
 use crate::error::CliError;
 
-pub(super) const OPTIONS: &str =
-    "bootstrap-server= command-config= zookeeper= alter add-config= entity-type= entity-name= topic= user=";
+pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= alter describe all add-config= delete-config= \
+    entity-type= entity-name= entity-default topic= broker= group= user= client= broker-defaults user-defaults client-defaults";
 
-const OTHER_COMMANDS: &str = "use `kr topic config`, `kr broker config`, `kr user` or `kr quota`";
+const KINDS: [&str; 5] = ["topic", "broker", "group", "user", "client"];
 
 /// Runs `kafka-configs`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
-    if !options.flag("alter") {
-        return Err(options.missing("--alter").hint(OTHER_COMMANDS).into());
+    let action = options.action("alter describe")?;
+    let (kind, name) = entity(options)?;
+    let has_quotas = ["user", "client"].contains(&kind);
+    if action == "describe" {
+        return if has_quotas {
+            users::describe(call, kind, &name).await
+        } else {
+            describe(call, kind, name).await
+        };
     }
-    let configs = pairs("--add-config", &options.required("add-config")?)?;
-    let (kind, name) = if let Some(name) = options.value("topic")? {
-        ("topics".to_owned(), name)
-    } else if let Some(name) = options.value("user")? {
-        ("users".to_owned(), name)
-    } else {
-        (options.required("entity-type")?, options.required("entity-name")?)
+    let added = pairs("--add-config", &options.value("add-config")?.unwrap_or_default())?;
+    let deleted =
+        options.values("delete-config").iter().flat_map(|keys| crate::config::split(keys)).collect();
+    let edits = ConfigEdits { added, deleted };
+    let (done, entity) = match &name {
+        _ if edits.added.is_empty() && edits.deleted.is_empty() => {
+            return Err(options.missing("--add-config or --delete-config").into());
+        }
+        EntityName::Named(name) => (format!("config for {kind} {name}"), format!("{kind}/{name}")),
+        EntityName::Default => {
+            (format!("default config for {kind}s in the cluster"), format!("{kind}/default"))
+        }
+        EntityName::All => return Err(options.missing("--entity-name").into()),
     };
-    match kind.as_str() {
-        "topics" => set_topic_configs(call, &name, &configs).await,
-        "users" if configs.iter().all(|(key, _)| key.starts_with("SCRAM-")) => {
-            set_credentials(call, &name, &configs).await
-        }
-        _ => {
-            let message = "kafka-configs supports only configs of topics and SCRAM credentials here";
-            Err(CliError::usage(message).hint(OTHER_COMMANDS).into())
-        }
+    if has_quotas {
+        users::alter(call, kind, &name, &edits).await?;
+    } else {
+        call.connect().await?;
+        edits.apply(call, "config", &["--", &entity]).await?;
     }
+    call.print(&format!("Completed updating {done}."))
 }
 
-async fn set_topic_configs(
-    call: &mut Call,
-    name: &str,
-    configs: &[(String, String)],
-) -> Result<(), ScriptError> {
-    let entries: Vec<String> = configs.iter().map(|(key, value)| format!("{key}={value}")).collect();
-    call.connect().await?;
-    call.change(&[&["topic", "config", "set", "--yes", "--", name], &words(&entries)[..]].concat()).await?;
-    call.print(&format!("Completed updating config for topic {name}."))
+fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), CliError> {
+    for kind in KINDS {
+        if let Some(name) = options.value(kind)? {
+            return Ok((kind, EntityName::Named(name)));
+        } else if options.flag(&format!("{kind}-defaults")) {
+            return Ok((kind, EntityName::Default));
+        }
+    }
+    let kind = match &words(&options.values("entity-type"))[..] {
+        [] => Err(options.missing("--entity-type")),
+        [typed] => KINDS
+            .into_iter()
+            .find(|kind| typed.strip_suffix('s') == Some(kind))
+            .ok_or_else(|| options.unsupported(typed)),
+        _ => Err(options.unsupported("several entity types").hint("for quotas, use `kr quota`")),
+    }?;
+    Ok(match options.value("entity-name")? {
+        Some(name) => (kind, EntityName::Named(name)),
+        None if !["topic", "group"].contains(&kind) && options.flag("entity-default") => {
+            (kind, EntityName::Default)
+        }
+        None => (kind, EntityName::All),
+    })
 }
 
-async fn set_credentials(
-    call: &mut Call,
-    name: &str,
-    configs: &[(String, String)],
-) -> Result<(), ScriptError> {
-    let mut credentials = Vec::new();
-    for (mechanism, fields) in configs {
-        let (mut password, mut line) = (None, vec![format!("--mechanism={}", mechanism.to_lowercase())]);
-        for (key, value) in pairs("--add-config", fields)? {
-            match key.as_str() {
-                "password" => password = Some(value),
-                "iterations" => line.push(format!("--iterations={value}")),
-                _ => {
-                    return Err(call.options.unsupported("fields other than password and iterations").into());
-                }
-            }
-        }
-        credentials.push((password.ok_or_else(|| call.options.missing("a password"))?, line));
-    }
+async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), ScriptError> {
+    let shows_all = call.options.flag("all");
     call.connect().await?;
-    for (password, line) in credentials {
-        call.context.io.stdin = Some(Box::new(Cursor::new(password)));
-        call.change(
-            &[&["user", "set", "--yes", "--password-stdin"], &words(&line)[..], &["--", name]].concat(),
-        )
-        .await?;
+    let names = match (name, kind) {
+        (EntityName::Named(name), _) => vec![name],
+        (EntityName::Default, _) => vec!["default".to_owned()],
+        (EntityName::All, "topic") => matching(call, None, true).await?,
+        (EntityName::All, "broker") => active_brokers(call)
+            .await?
+            .iter()
+            .map(|broker| broker.id.to_string())
+            .chain(["default".to_owned()])
+            .collect(),
+        (EntityName::All, _) => return Err(call.options.missing("--entity-name").into()),
+    };
+    for name in names {
+        let Entity(target) = format!("{kind}/{name}").parse().map_err(CliError::usage)?;
+        let mut entries = entries(call, &target).await?;
+        entries.retain(|entry| shows_all || entry.source == own_source(&target));
+        entries.order_by(|a, b| a.name.cmp(&b.name));
+        call.print_escaped(&match target {
+            ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
+            _ => format!("{} configs for {kind} {name} are:", if shows_all { "All" } else { "Dynamic" }),
+        })?;
+        for ConfigEntry { name, value, is_sensitive, synonyms, .. } in entries {
+            let (value, synonyms) =
+                (value.as_deref().unwrap_or("null"), synonyms.iter().map(synonym).collect::<Vec<_>>());
+            call.print_escaped(&format!(
+                "  {name}={value} sensitive={is_sensitive} synonyms={{{}}}",
+                synonyms.join(", ")
+            ))?;
+        }
     }
-    call.print(&format!("Completed updating config for user {name}."))
+    Ok(())
+}
+
+/// Asks the cluster directly, because `kr config get` does not show synonyms.
+async fn entries(call: &mut Call, target: &ConfigTarget) -> Result<Vec<ConfigEntry>, CliError> {
+    let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
+    let mut described =
+        call.context.client().await?.describe_all_configs(std::slice::from_ref(target), detail).await?;
+    Ok(described.pop().map(|(_, entries)| entries).transpose()?.unwrap_or_default())
+}
+
+fn synonym(ConfigSynonym { name, value, source }: &ConfigSynonym) -> String {
+    let source = match source {
+        ConfigSource::Topic => "DYNAMIC_TOPIC_CONFIG",
+        ConfigSource::Broker => "DYNAMIC_BROKER_CONFIG",
+        ConfigSource::BrokerDefault => "DYNAMIC_DEFAULT_BROKER_CONFIG",
+        ConfigSource::Group => "DYNAMIC_GROUP_CONFIG",
+        ConfigSource::Static => "STATIC_BROKER_CONFIG",
+        ConfigSource::Default => "DEFAULT_CONFIG",
+        _ => "UNKNOWN",
+    };
+    format!("{source}:{name}={}", value.as_deref().unwrap_or("null"))
 }

@@ -1,15 +1,21 @@
-//! The scripts of Kafka that health checks and init containers call. `kr` acts as one if a link gives it that name.
+//! The scripts of Kafka that health checks, init containers and READMEs call. `kr` acts as one if a link gives it that name.
 //!
 //! A script reads Kafka's options, runs commands of `kr`, and prints their results as Kafka does. Every failure has exit
-//! code 1. Other options, and the other scripts, fail with the name of the command to use.
+//! code 1. Other options, and the other scripts, fail with the line of `kr` to use.
 
+mod acls;
 mod call;
 mod cluster;
 mod configs;
-mod console;
+mod consumer;
+mod formatter;
+mod groups;
+mod offsets;
 mod options;
+mod producer;
 mod storage;
 mod topics;
+mod users;
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
@@ -22,6 +28,7 @@ use crate::context::Context;
 use crate::context::program::Program;
 use crate::environment::Environment;
 use crate::error::{self, CliError, Exit};
+use crate::guess::Guess;
 use crate::io::Io;
 
 type Runner = fn(&mut Call) -> ScriptRun<'_>;
@@ -45,33 +52,36 @@ const fn replaced(name: &'static str, command: &'static str) -> Script {
 }
 
 /// All scripts. `packaging/image/scripts.txt` has the same names.
-const SCRIPTS: [Script; 21] = [
+const SCRIPTS: [Script; 28] = [
     supported("cub", "wait", cluster::READY_OPTIONS, |call| Box::pin(cluster::ready(call))),
-    replaced("kafka-acls", "acl"),
+    supported("kafka-acls", "acl", acls::OPTIONS, |call| Box::pin(acls::run(call))),
     supported("kafka-broker-api-versions", "cluster api-versions", cluster::VERSIONS_OPTIONS, |call| {
         Box::pin(cluster::api_versions(call))
     }),
+    replaced("kafka-client-metrics", "client-metrics"),
     supported("kafka-cluster", "cluster", cluster::ID_OPTIONS, |call| Box::pin(cluster::id(call))),
     supported("kafka-configs", "topic config", configs::OPTIONS, |call| Box::pin(configs::run(call))),
-    supported("kafka-console-consumer", "consume", console::CONSUMER_OPTIONS, |call| {
-        Box::pin(console::consume(call))
-    }),
-    supported("kafka-console-producer", "produce", console::PRODUCER_OPTIONS, |call| {
-        Box::pin(console::produce(call))
-    }),
-    replaced("kafka-consumer-groups", "group"),
+    supported("kafka-console-consumer", "consume", consumer::OPTIONS, |call| Box::pin(consumer::run(call))),
+    supported("kafka-console-producer", "produce", producer::OPTIONS, |call| Box::pin(producer::run(call))),
+    replaced("kafka-console-share-consumer", "consume"),
+    supported("kafka-consumer-groups", "group", groups::OPTIONS, |call| Box::pin(groups::run(call))),
+    replaced("kafka-consumer-perf-test", "consume"),
     replaced("kafka-delegation-tokens", "token"),
     replaced("kafka-delete-records", "topic trim"),
     replaced("kafka-features", "feature"),
-    replaced("kafka-get-offsets", "offset list"),
+    supported("kafka-get-offsets", "offset list", offsets::OPTIONS, |call| Box::pin(offsets::run(call))),
+    replaced("kafka-groups", "group"),
     replaced("kafka-leader-election", "partition leaders"),
     replaced("kafka-log-dirs", "logdir"),
     supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {
         Box::pin(cluster::quorum(call))
     }),
+    replaced("kafka-producer-perf-test", "produce"),
     replaced("kafka-reassign-partitions", "reassign"),
+    replaced("kafka-replica-verification", "partition verify"),
     replaced("kafka-share-groups", "group"),
     supported("kafka-storage", "dev up", storage::OPTIONS, |call| Box::pin(storage::run(call))),
+    replaced("kafka-streams-application-reset", "group reset"),
     replaced("kafka-streams-groups", "group"),
     supported("kafka-topics", "topic", topics::OPTIONS, |call| Box::pin(topics::run(call))),
     replaced("kafka-transactions", "txn"),
@@ -96,7 +106,7 @@ impl Script {
         let (options, config, run) = match prepared {
             Ok(Some(prepared)) => prepared,
             Ok(None) => return Exit::DONE,
-            Err(error) => return exit_code(error::report(error, &mut io)),
+            Err(error) => return exit_code(error::report(self.with_translation(error, words), &mut io)),
         };
         let context = Context::new(program, GlobalArgs::default(), config, environment, io);
         let mut call = Call { options, context };
@@ -112,8 +122,27 @@ impl Script {
         match outcome.and(call.context.io.flush().map_err(ScriptError::from)) {
             Ok(()) => Exit::DONE,
             Err(ScriptError::Reported(_)) => Exit::FAILED,
-            Err(ScriptError::Unreported(error)) => exit_code(call.context.report_error(&error)),
+            Err(ScriptError::Unreported(error)) => {
+                exit_code(call.context.report_error(&self.with_translation(error, words)))
+            }
         }
+    }
+
+    fn hint(self) -> String {
+        format!("use `kr {}`", self.command)
+    }
+
+    /// Replaces the name of the command in the hints with the whole line, if the call can be translated.
+    fn with_translation(self, mut error: CliError, words: &[OsString]) -> CliError {
+        let typed = words.iter().map(|word| word.to_string_lossy().into_owned());
+        let typed: Vec<String> = [self.name.to_owned()].into_iter().chain(typed).collect();
+        let has_password = typed.iter().any(|word| word.to_lowercase().contains("password"));
+        if let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()).filter(|_| !has_password) {
+            let guess = Guess::of(&crate::tree::full(), &typed);
+            let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };
+            error.hints.splice(replaced, guess.hints_or_help());
+        }
+        error
     }
 
     /// Reads the options and the configuration. Returns `None` after it has printed the help or the version.
@@ -123,7 +152,7 @@ impl Script {
         environment: &Environment,
         io: &mut Io,
     ) -> Result<Option<(ScriptOptions, Config, Runner)>, CliError> {
-        let hint = format!("use `kr {}`", self.command);
+        let hint = self.hint();
         let Some((known, run)) = self.implementation else {
             return Err(CliError::usage(format!("{} is not supported", self.name)).hint(hint));
         };

@@ -18,7 +18,7 @@ pub(super) struct ScriptOptions {
 
 /// Formats the supported options for the help.
 pub(super) fn listed(known: &str) -> String {
-    let shown = |option: &str| spelled(option.trim_end_matches('='));
+    let shown = |option: &str| spelled(option.trim_end_matches(['=', '?']));
     known.split_whitespace().map(shown).collect::<Vec<_>>().join(", ")
 }
 
@@ -27,7 +27,8 @@ fn spelled(name: &str) -> String {
 }
 
 impl ScriptOptions {
-    /// Parses a command line. `known` has the names of the options, with `=` after those that take a value.
+    /// Parses a command line. `known` has the names of the options, with `=` after those that take a value,
+    /// and `?` after those that may take one.
     pub(super) fn parse(
         script: &'static str,
         known: &'static str,
@@ -35,7 +36,7 @@ impl ScriptOptions {
         words: &[OsString],
     ) -> Result<Self, CliError> {
         let mut options = Self { script, hint, given: Vec::new(), operands: Vec::new() };
-        let mut words = words.iter().map(|word| word.to_string_lossy().into_owned());
+        let mut words = words.iter().map(|word| word.to_string_lossy().into_owned()).peekable();
         while let Some(word) = words.next() {
             if !word.starts_with('-') {
                 options.operands.push(word);
@@ -49,6 +50,11 @@ impl ScriptOptions {
                 (Some(name), _) => {
                     let value = attached.map(str::to_owned).or_else(|| words.next());
                     (name, value.ok_or_else(|| CliError::usage(format!("{typed} needs a value")))?)
+                }
+                _ if option.ends_with('?') => {
+                    let value =
+                        attached.map(str::to_owned).or_else(|| words.next_if(|next| !next.starts_with('-')));
+                    (option.trim_end_matches('?'), value.unwrap_or_default())
                 }
                 (None, None) => (option, String::new()),
                 (None, Some(_)) => return Err(CliError::usage(format!("{typed} takes no value"))),
@@ -93,6 +99,40 @@ impl ScriptOptions {
         self.value(name)?.map(|text| text.trim().parse().map_err(invalid)).transpose()
     }
 
+    /// Takes the values `KEY=VALUE` with this key from the options with these names, and returns the last one.
+    pub(super) fn property(&mut self, names: &str, key: &str) -> Option<String> {
+        let value = |text: &str| Some(text.strip_prefix(key)?.strip_prefix('=')?.to_owned());
+        let is_wanted =
+            |name: &str, text: &str| names.split(' ').any(|wanted| wanted == name) && value(text).is_some();
+        self.given
+            .extract_if(.., |(name, text)| is_wanted(name, text))
+            .last()
+            .and_then(|(_, text)| value(&text))
+    }
+
+    /// Like [`ScriptOptions::property`], for one that is true or false.
+    pub(super) fn switch(&mut self, names: &str, key: &str) -> Option<bool> {
+        self.property(names, key).map(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
+    /// Fails if a property was not taken from the options with these names.
+    pub(super) fn finish_properties(&mut self, names: &str) -> Result<(), CliError> {
+        let left = self.values(names);
+        let key = left.first().and_then(|text| text.split('=').next());
+        key.map_or(Ok(()), |key| Err(self.unsupported(&format!("the property {key}"))))
+    }
+
+    /// Takes the values of an option, and returns them as those of an option of `kr`.
+    pub(super) fn translated(&mut self, name: &str, option: &str) -> Vec<String> {
+        self.values(name).iter().map(|value| format!("--{option}={}", value.trim())).collect()
+    }
+
+    /// Takes the one of these flags that selects the action.
+    pub(super) fn action(&mut self, names: &'static str) -> Result<&'static str, CliError> {
+        let action = names.split(' ').find(|name| self.flag(name));
+        action.ok_or_else(|| self.missing(&format!("one of {}", listed(names))))
+    }
+
     /// Treats an option as another one with the same meaning.
     pub(super) fn rename(&mut self, from: &str, to: &'static str) {
         self.given.iter_mut().filter(|(name, _)| *name == from).for_each(|(name, _)| *name = to);
@@ -129,7 +169,7 @@ impl ScriptOptions {
 
 /// Finds an option by its name, or by a start that no other option has.
 fn find(known: &'static str, typed: &str) -> Option<&'static str> {
-    let exact = known.split_whitespace().find(|option| option.trim_end_matches('=') == typed);
+    let exact = known.split_whitespace().find(|option| option.trim_end_matches(['=', '?']) == typed);
     let mut longer = known.split_whitespace().filter(|option| typed.len() > 1 && option.starts_with(typed));
     exact.or_else(|| longer.next().filter(|_| longer.next().is_none()))
 }

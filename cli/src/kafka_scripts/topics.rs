@@ -9,7 +9,8 @@ use super::call::{Call, ScriptError, joined, words};
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= list create describe alter delete \
-    topic= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal";
+    topic= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal \
+    topics-with-overrides under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions";
 
 #[derive(Deserialize)]
 struct ListedTopic {
@@ -46,6 +47,23 @@ struct DescribedConfig {
     value: Option<String>,
     source: String,
 }
+
+#[derive(Deserialize)]
+struct BrokerConfig {
+    value: Option<String>,
+}
+
+/// Condition for a partition, given the `min.insync.replicas` of its topic.
+type PartitionFilter = fn(&DescribedPartition, usize) -> bool;
+
+const FILTERS: [(&str, PartitionFilter); 4] = [
+    ("under-replicated-partitions", |partition, _| partition.isr.len() < partition.replicas.len()),
+    ("unavailable-partitions", |partition, _| partition.leader.is_none()),
+    ("under-min-isr-partitions", |partition, min_isr| {
+        partition.leader.is_none() || partition.isr.len() < min_isr
+    }),
+    ("at-min-isr-partitions", |partition, min_isr| partition.isr.len() == min_isr),
+];
 
 /// Runs `kafka-topics`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
@@ -129,16 +147,22 @@ async fn create(call: &mut Call) -> Result<(), ScriptError> {
 
 async fn describe(call: &mut Call) -> Result<(), ScriptError> {
     let pattern = call.options.value("topic")?;
+    let filters: Vec<_> =
+        FILTERS.iter().filter(|(name, _)| call.options.flag(name)).map(|(_, filter)| *filter).collect();
+    let only_overrides = call.options.flag("topics-with-overrides");
     let names = existing(call, pattern).await?;
     if names.is_empty() {
         return Ok(());
     }
     let line = [&["topic", "describe", "--all-configs", "--"], &words(&names)[..]].concat();
     let topics: Vec<DescribedTopic> = call.items(&line).await?;
-    topics.iter().flat_map(description).try_for_each(|line| call.print(&line))
+    topics
+        .iter()
+        .flat_map(|topic| description(topic, &filters, only_overrides))
+        .try_for_each(|line| call.print(&line))
 }
 
-fn description(topic: &DescribedTopic) -> Vec<String> {
+fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrides: bool) -> Vec<String> {
     let DescribedTopic { name, replication_factor, partitions, .. } = topic;
     let configs = topic.configs.iter().flatten().filter(|config| config.source != "default");
     let configs: Vec<String> = configs
@@ -162,7 +186,13 @@ fn description(topic: &DescribedTopic) -> Vec<String> {
             known(&partition.last_known_eligible),
         )
     };
-    [summary].into_iter().chain(partitions.iter().map(row)).collect()
+    let min_isr = topic.configs.iter().flatten().find(|config| config.name == "min.insync.replicas");
+    let min_isr = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
+    let is_shown = |partition: &&DescribedPartition| {
+        !only_overrides && (filters.is_empty() || filters.iter().any(|filter| filter(partition, min_isr)))
+    };
+    let summary = Some(summary).filter(|_| filters.is_empty() && !(only_overrides && configs.is_empty()));
+    summary.into_iter().chain(partitions.iter().filter(is_shown).map(row)).collect()
 }
 
 async fn alter(call: &mut Call) -> Result<(), ScriptError> {
@@ -181,4 +211,21 @@ async fn delete(call: &mut Call) -> Result<(), ScriptError> {
         return Ok(());
     }
     call.change(&[&["topic", "delete", "--yes", "--"], &words(&names)[..]].concat()).await
+}
+
+/// Creates a missing topic if the brokers would do that for Kafka's clients.
+pub(super) async fn create_if_missing(call: &mut Call, topic: &str) -> Result<(), ScriptError> {
+    if matching(call, None, true).await?.iter().any(|name| name == topic) {
+        return Ok(());
+    }
+    let client = call.context.client().await?;
+    let Some(broker) = client.view().brokers().next().map(|broker| broker.id.to_string()) else {
+        return Ok(());
+    };
+    let configs: Vec<BrokerConfig> =
+        call.items(&["broker", "config", "get", &broker, "-k", "auto.create.topics.enable"]).await?;
+    match configs.iter().any(|config| config.value.as_deref() == Some("true")) {
+        true => call.change(&["topic", "create", "--yes", "--if-not-exists", "--", topic]).await,
+        false => Ok(()),
+    }
 }

@@ -1,5 +1,7 @@
 //! `kr dev up --container` and `--cluster-id`. The suite `image` runs them in real containers.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::process::Output;
 
 use super::{User, text, words};
@@ -43,4 +45,33 @@ fn cluster_id_is_an_option_of_any_new_cluster() {
     assert_eq!(user.item(&words("dev up -d -n1 --port 0 --cluster-id -abc"))["cluster_id"], "-abc");
     assert!(user.fails(&words("dev up -d --cluster-id other")).1.contains("with the id -abc"));
     assert!(user.fails(&words("dev up -d --set cluster.id=a")).1.contains("use --cluster-id"));
+}
+
+/// Returns the error code for a topic in the response to Metadata v0, which creates a missing topic.
+fn first_metadata_error(user: &User) -> u8 {
+    let status = user.item(&words("dev status"));
+    let mut broker = TcpStream::connect(status["bootstrap"].as_str().unwrap()).unwrap();
+    broker.write_all(b"\0\0\0\x13\0\x03\0\0\0\0\0\x01\0\0\0\0\0\x01\0\x03new").unwrap();
+    let mut length = [0; 4];
+    broker.read_exact(&mut length).unwrap();
+    let mut response = vec![0; u32::from_be_bytes(length) as usize];
+    broker.read_exact(&mut response).unwrap();
+    *response.strip_suffix(b"\0\x03new\0\0\0\0").unwrap().last().unwrap()
+}
+
+#[test]
+fn file_for_zookeeper_mode_gets_its_topics_and_the_error_of_that_mode() {
+    for (zookeeper, code) in [("zk.invalid", 5), ("", 3)] {
+        let user = User::new();
+        let started = up(
+            &user,
+            &[("KAFKA_ZOOKEEPER_CONNECT", zookeeper), ("KAFKA_CREATE_TOPICS", "prices:2:1:compact")],
+        );
+        assert!(started.status.success(), "{started:?}");
+        assert_eq!(
+            user.item(&words("topic config get prices -k cleanup.policy"))["configs"][0]["value"],
+            "compact"
+        );
+        assert_eq!(first_metadata_error(&user), code);
+    }
 }

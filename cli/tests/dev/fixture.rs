@@ -177,3 +177,91 @@ fn reset_keeps_the_topics_of_a_permanent_cluster() {
     assert!(message.contains("cluster \"dev\" is not temporary"), "{message}");
     assert_eq!(user.done(&words("topic list -o name")), "orders\n");
 }
+
+#[test]
+fn cluster_starts_without_a_usable_home() {
+    let user = User::new();
+    let (file, temporary) = (user.home.path().join("file"), user.home.path().join("tmp"));
+    std::fs::write(&file, "").unwrap();
+    let variables = [("HOME", &file), ("TMPDIR", &temporary)];
+    let fixture = Fixture::of(user.command(&words("dev fixture start -n 1")).envs(variables));
+    for line in ["topic create orders", "dev fixture reset --topic orders"] {
+        let output = fixture.command(&user, line).envs(variables).output().unwrap();
+        assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+    }
+    fixture.end();
+
+    // Another user could have prepared a link.
+    let private = std::fs::read_dir(&temporary).unwrap().next().unwrap().unwrap().path();
+    std::fs::remove_dir_all(&private).unwrap();
+    std::os::unix::fs::symlink(&temporary, &private).unwrap();
+    let refused = user.command(&words("dev run -n 1 -- true")).envs(variables).output().unwrap();
+    assert!(text(&refused.stderr).contains("private directory"), "{refused:?}");
+}
+
+#[test]
+fn context_and_login_of_the_shell_are_cancelled() {
+    let user = User::new();
+    let shell = [("KR_CONTEXT", "staging"), ("KR_SECURITY_PROTOCOL", "SASL_SSL")];
+    let fixture = Fixture::of(user.command(&words("dev fixture start -n 1")).envs(shell));
+    let own = fixture.line["kr_variables"]
+        .as_object()
+        .unwrap()
+        .iter()
+        .map(|(name, value)| (name, value.as_str().unwrap()));
+    let created = user.command(&words("topic create orders")).envs(shell).envs(own).output().unwrap();
+    assert!(created.status.success(), "{created:?}");
+    fixture.end();
+}
+
+#[test]
+fn port_that_a_test_asks_for_is_never_replaced() {
+    let user = User::new();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+    for option in [
+        "-n 1 --port ",
+        "--port 0,",
+        "-n 1 --set listeners=PLAINTEXT://localhost:",
+        "-n 1 --broker-property port=",
+    ] {
+        let (_, message) = user.fails(&words(&format!("dev fixture start {option}{port}")));
+        assert!(message.contains(&format!("port {port}")), "{option}: {message}");
+    }
+}
+
+#[test]
+fn unknown_broker_properties_and_repeated_topics_do_not_stop_the_start() {
+    let user = User::new();
+    let properties =
+        ["auto.offset.reset=earliest", "log.dir=out", "num.partitions=4"].join(" --broker-property ");
+    let fixture = Fixture::start(
+        &user,
+        &format!("dev fixture start -n 1 --topic a --topic a --broker-property {properties}"),
+    );
+    assert_eq!(fixture.done(&user, "partition list a -o name").lines().count(), 4);
+    fixture.end();
+    assert!(
+        user.fails(&words("dev fixture start --broker-property num.partitions=many"))
+            .1
+            .contains("num.partitions")
+    );
+}
+
+#[test]
+fn log_of_a_test_has_its_own_refused_requests() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start -n 1");
+    fixture.done(&user, "topic create prices -p 1 -C cleanup.policy=compact");
+    assert!(fixture.done(&user, "dev fixture log").ends_with("no request was refused during the test\n"));
+    let input = user.home.path().join("input");
+    std::fs::write(&input, "no key\n").unwrap();
+    assert!(!fixture.kr(&user, &format!("produce prices {}", input.display())).status.success());
+    for line in ["dev logs", "dev fixture log"] {
+        let log = fixture.done(&user, line);
+        assert!(log.contains("refused Produce of client \"kr\": INVALID_RECORD for prices-0"), "{log}");
+    }
+    let later = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() + 1;
+    assert!(!fixture.done(&user, &format!("dev fixture log --since-ms {later}")).contains("INVALID_RECORD"));
+    fixture.end();
+}

@@ -1,4 +1,4 @@
-//! `kr` under the names of Kafka's scripts. The suite `image` compares the output with that of Kafka's own.
+//! `kr` under the names of Kafka's scripts. The suite `scripts` compares the output with that of Kafka's own.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;
@@ -113,10 +113,13 @@ fn users_come_from_the_format_of_the_storage_and_from_kafka_configs() {
     let scripts = Scripts { user: User::new(), bootstrap: String::new() };
     let id = scripts.done("kafka-storage random-uuid");
     scripts.done(&format!(
-        "kafka-storage format -g -t {id} -c any --add-scram SCRAM-SHA-512=[name=a,password=b]"
+        "kafka-storage format -g -t {id} -c any --add-scram SCRAM-SHA-512=[name=a,password=geheim]"
     ));
     scripts.user.done(&words("dev up -d --container --port 0 --set listeners=PLAINTEXT://localhost:9092"));
     assert_eq!(scripts.user.done(&words("cluster id")), id);
+    let found =
+        std::process::Command::new("grep").args(["-rl", "geheim"]).arg(scripts.user.home.path()).output();
+    assert_eq!(text(&found.expect("grep runs").stdout), "");
     let set = "kafka-configs --zookeeper zk --alter --entity-type users --entity-name c --add-config SCRAM-SHA-256=[iterations=8192,password=d]";
     assert_eq!(scripts.done(set), "Completed updating config for user c.\n");
     let names = scripts.user.done(&words("user list -o name"));
@@ -124,15 +127,52 @@ fn users_come_from_the_format_of_the_storage_and_from_kafka_configs() {
 }
 
 #[test]
-fn other_options_and_scripts_name_the_command() {
+fn other_options_and_scripts_print_the_translated_line() {
     let scripts = Scripts { user: User::new(), bootstrap: "broker.invalid:1".to_owned() };
     for (line, hint) in [
-        ("kafka-topics --bootstrap-server BROKER --describe --unavailable-partitions", "`kr topic`"),
-        ("kafka-topics --bootstrap-server BROKER --list --partitions 3", "`kr topic`"),
+        (
+            "kafka-metadata-quorum --bootstrap-server BROKER describe --replication",
+            "`kr quorum replication --bootstrap-server broker.invalid:1`",
+        ),
+        ("kafka-topics --bootstrap-server BROKER --list --partitions 3", "`kr topic"),
         ("kafka-topics --zookeeper zk.invalid --list", "--bootstrap-server"),
-        ("kafka-cluster unregister --bootstrap-server BROKER", "`kr cluster`"),
-        ("kafka-consumer-groups.sh --list", "`kr group`"),
+        ("kafka-cluster unregister --id 3", "`kr broker unregister 3`"),
+        ("kafka-share-groups.sh --describe --group g", "`kr group describe g`"),
     ] {
         assert!(scripts.fails(line).1.contains(hint), "{line}");
     }
+}
+
+#[test]
+fn console_consumer_continues_in_its_group_until_the_offsets_are_reset() {
+    let scripts = Scripts::start("");
+    let done = |line: &str| scripts.done(&format!("{line} --bootstrap-server BROKER"));
+    scripts.run(
+        "kafka-console-producer --bootstrap-server BROKER --topic t --property parse.headers=true",
+        "h:1\ta\nh:2\tb\n",
+    );
+    let next = || done("kafka-console-consumer --topic t --from-beginning --max-messages 1 --group g");
+    assert_eq!([next(), next()], ["a\n", "b\n"]);
+    let reset = "kafka-consumer-groups --reset-offsets --group g --all-topics --shift-by -1";
+    for (mode, row) in [("", "g t 0 2 2 0 - - -"), ("--execute", "g t 0 1 2 1 - - -")] {
+        done(&format!("{reset} {mode}"));
+        assert!(words(&done("kafka-consumer-groups --describe --group g")).ends_with(&words(row)));
+    }
+    let fields = "--property print.headers=true --property print.key=true --property print.value=true";
+    assert_eq!(
+        done(&format!("kafka-console-consumer --topic t --partition 0 --offset 1 --max-messages 1 {fields}")),
+        "h:2\tnull\tb\n"
+    );
+    assert_eq!(done("kafka-get-offsets --topic t"), "t:0:2\n");
+}
+
+#[test]
+fn acls_are_removed_only_with_their_operation() {
+    let scripts = Scripts::start("");
+    let acls = |line: &str| scripts.done(&format!("kafka-acls --bootstrap-server BROKER --topic t {line}"));
+    acls("--add --allow-principal User:a --operation Read");
+    acls("--remove --force --allow-principal User:a");
+    assert!(acls("--list").contains("\t(principal=User:a, host=*, operation=READ, permissionType=ALLOW)\n"));
+    acls("--remove --force --allow-principal User:a --operation Read");
+    assert_eq!(acls("--list"), "");
 }

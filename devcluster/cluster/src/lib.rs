@@ -52,7 +52,7 @@ pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
 pub use crate::handover::{copy_security, hand_over};
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, remove_leftovers, run_id};
-pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};
+pub use crate::logs::{LogLine, REQUESTS_LOG, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
 pub use crate::os::detach::{leave_session, release_stdout};
@@ -69,6 +69,7 @@ pub use crate::secure::{
     write_login, write_strimzi_login,
 };
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
+pub use crate::spec::scram_credential::ScramCredential;
 pub use crate::spec::secure_mode::{ADMIN, ANONYMOUS, CertificateDefect, SecureMode};
 pub use crate::spec::{
     BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, parse_cluster_id,

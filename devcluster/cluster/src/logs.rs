@@ -16,6 +16,8 @@ use kr_server::LogSink;
 const MAX_BYTES: u64 = 8 << 20;
 /// Name of the supervisor's own log, without its extension.
 pub const SUPERVISOR: &str = "supervisor";
+/// Name of the log of refused requests, without its extension.
+pub const REQUESTS_LOG: &str = "requests";
 
 /// Returns the name of a node's log, without its extension.
 pub fn node_log(node: i32) -> String {
@@ -105,6 +107,13 @@ pub struct LogLine {
     pub text: String,
     /// Name of the log: `node-1` or `supervisor`.
     pub source: String,
+}
+
+impl LogLine {
+    /// Returns true if the line was written at this time or later.
+    pub fn is_since(&self, time: SystemTime) -> bool {
+        self.text >= timestamp(time)
+    }
 }
 
 /// Reader that returns the lines of several logs, and later the lines added since.

@@ -18,6 +18,7 @@ use crate::cluster::control::{self, Remote};
 use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
+use crate::logs::{self, REQUESTS_LOG};
 use crate::nodes::dispatcher::{COMMANDS, Dispatcher};
 use crate::nodes::host::{Host, Site, random_id, random_secret};
 use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
@@ -33,6 +34,7 @@ use crate::spec::Spec;
 use crate::spec::listen::addresses;
 use crate::spec::secure_mode::SecureMode;
 use crate::state_file::{NodeState, State, StateError};
+use crate::traffic::Traffic;
 
 /// Maximum time to wait for a process that has the lock but does not respond.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -141,10 +143,7 @@ async fn plan_and_start(
     }
     let hosts = reserve_ports_with_retry(&plan, &others).await?;
     let has_free_ports = plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
-    let credentials = |(name, password): (&String, &String)| {
-        kr_node::scram_records(name, password, &rand::random::<[u8; 16]>())
-    };
-    let users = spec.scram_users.iter().flat_map(credentials).collect();
+    let users = spec.scram_credentials.iter().map(|credential| credential.record()).collect();
     let reserved =
         Reserved { state: plan.state, hosts, seed, users, is_new: observed.is_none(), has_free_ports };
     start(cluster_dir.clone(), lock, reserved, &others, started).await
@@ -244,7 +243,7 @@ pub(crate) async fn start(
     let (notices, _) = broadcast::channel(NOTICES);
     let fault_rules = kr_node::FaultRules::default();
     let replication = properties::replication_defaults(&state);
-    let traffic = Arc::new(crate::traffic::Traffic::default());
+    let traffic = Arc::new(Traffic::with_log(logs::sink(&cluster_dir.logs(), REQUESTS_LOG)));
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),

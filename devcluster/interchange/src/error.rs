@@ -35,6 +35,16 @@ pub enum InterchangeError {
         /// Advice for the user.
         hint: String,
     },
+    /// A container is one of several nodes of a cluster.
+    #[error("cannot run one container for each node: {evidence}")]
+    PartOfCluster {
+        /// Setting that shows it.
+        evidence: String,
+        /// Number of brokers that the cluster probably has.
+        brokers: u32,
+        /// Service of a Compose file that replaces all nodes.
+        service: String,
+    },
     /// The copy would differ from the original, and the user has not accepted that.
     #[error("the copy would differ from the original: {}", .0.join("; "))]
     Differences(Vec<String>),
@@ -58,6 +68,9 @@ impl InterchangeError {
         match self {
             Self::Cluster(error) => error.hint(),
             Self::Refused { hint, .. } => Some(hint.clone()),
+            Self::PartOfCluster { brokers, .. } => Some(format!(
+                "replace the brokers, controllers and ZooKeeper with the printed service, which has KR_DEV_OPTIONS=\"--nodes {brokers}\""
+            )),
             Self::Differences(_) => {
                 Some("add --unsafe to import it anyway; the original directories stay unchanged".to_owned())
             }

@@ -10,6 +10,9 @@ use kr_text::settings_file::SettingsFile;
 
 use crate::error::InterchangeError;
 
+/// Property that makes brokers answer as in ZooKeeper mode. Apache Kafka does not have it.
+pub(crate) const ZOOKEEPER_COMPATIBLE: &str = "kr.zookeeper.compatible";
+
 /// Settings of a broker, sorted by what a dev cluster does with them.
 #[derive(Debug, Default)]
 pub struct ForeignSettings {

@@ -363,6 +363,7 @@ settings! {
         producer_expiration_check_interval: Duration = ms("producer.id.expiration.check.interval.ms", 600_000),
         fetch_max_bytes: i32 = int("fetch.max.bytes", 57_671_680),
         auto_create_topics: bool = bool("auto.create.topics.enable", true),
+        is_zookeeper_compatible: bool = bool("kr.zookeeper.compatible", false),
         num_partitions: i32 = int("num.partitions", 1),
         default_replication_factor: i16 = short("default.replication.factor", 1),
         offsets_topic_partitions: i32 = int("offsets.topic.num.partitions", 50),

@@ -16,6 +16,7 @@ use kr_wire::time::{Mono, Now};
 
 use crate::api::gate::Gate;
 use crate::api::refused_clients::RefusedClients;
+use crate::api::table;
 use crate::broker::Broker;
 use crate::broker::driver::{BrokerDriver, Next};
 use crate::config::listeners::SocketRules;
@@ -170,7 +171,14 @@ impl Node {
 
     /// Returns the next report about a request or a connection.
     pub fn poll_observation(&mut self) -> Option<Observation> {
-        self.env.conns.observer.reports.pop_front()
+        let observer = &mut self.env.conns.observer;
+        let mut report = observer.reports.pop_front()?;
+        if let Observation::Refused(refused) = &mut report
+            && table::may_omit_topic_names(refused.header.api_key)
+        {
+            refused.topic_names = observer.topic_names(self.quorum.image(), self.quorum.applied());
+        }
+        Some(report)
     }
 
     /// Reports the open requests and connections as ended. The driver calls this before it drops the node.

@@ -5,10 +5,12 @@
 //! clock, threads or sockets: the supervisor of the cluster passes the requests in.
 
 mod clients;
+mod refusals;
 #[cfg(test)]
 mod samples;
 mod trace;
 
 pub use clients::ClientTable;
 pub use clients::report::{ClientFinding, ClientList, ClientReport, FindingKind};
+pub use refusals::Refusals;
 pub use trace::{RequestError, TraceFault, TraceLine};

@@ -132,8 +132,12 @@ impl Victim {
 }
 
 async fn started(root: &Path) -> Cluster {
-    let topics =
-        vec![TopicSpec { name: TOPIC.to_owned(), partitions: Some(PARTITIONS), replication_factor: Some(3) }];
+    let topics = vec![TopicSpec {
+        name: TOPIC.to_owned(),
+        partitions: Some(PARTITIONS),
+        replication_factor: Some(3),
+        cleanup_policy: None,
+    }];
     let spec = Spec { port: Some(0), ..Spec::named("hostile") };
     let Up::Started(cluster) = up(root, &spec).await.expect("the cluster starts") else {
         panic!("the cluster is already running in a new directory");

@@ -15,8 +15,8 @@ fn files_with(text: &str) -> Vec<String> {
 #[test]
 fn only_reviewed_changes_and_record_commands_get_the_consent_of_the_client() {
     assert_eq!(files_with(".consent("), ["cli/src/change.rs", "cli/src/context.rs"]);
-    let of_records =
-        |path: &String| path.contains("/commands/produce/") || path.contains("/commands/consume/");
+    let record_commands = ["/commands/produce/", "/commands/consume/", "/kafka_scripts/consumer.rs"];
+    let of_records = |path: &String| record_commands.iter().any(|command| path.contains(command));
     let callers = files_with(".client_for(");
     assert!(!callers.is_empty() && callers.iter().all(of_records), "{callers:?}");
 }

@@ -3,21 +3,18 @@
 use std::path::Path;
 
 use kr_devcluster::{Spec, State};
-use kr_interchange::{Container, ready_lines};
+use kr_interchange::{Container, InterchangeError, ready_lines};
 
 use super::foreign_settings::{ForeignSettingsArgs, report, settings_error, variables};
 use crate::commands::prelude::*;
 use crate::dev_clusters::root;
-
-/// Directory in which the images of Kafka expect key stores and the files with their passwords.
-const SECRETS: &str = "/etc/kafka/secrets";
 
 /// Reads the variables, and the files of `--server-properties`. The files are removed from the options, which would skip
 /// their listeners and ids.
 pub(super) fn read(foreign: &mut ForeignSettingsArgs, context: &Context) -> Result<Container, CliError> {
     let files = std::mem::take(&mut foreign.server_properties);
     let mut container =
-        Container::read(&files, variables(context), Path::new(SECRETS)).map_err(settings_error)?;
+        Container::read(&files, variables(context), Path::new("/")).map_err(settings_error)?;
     // Without the variable, the link would be one that the user has made for another purpose.
     let may_move = context.environment.var("KR_DATA_DIR").is_some();
     container.open_data_directory(&root(context)?, may_move).map_err(settings_error)?;
@@ -26,7 +23,11 @@ pub(super) fn read(foreign: &mut ForeignSettingsArgs, context: &Context) -> Resu
 
 /// Returns the cluster that the container describes, and names the settings that it does not use.
 pub(super) fn plan(container: Container, options: Spec, context: &mut Context) -> Result<Spec, CliError> {
-    let cluster = container.plan(options, &root(context)?).map_err(settings_error)?;
+    let planned = container.plan(options, &root(context)?);
+    if let Err(InterchangeError::PartOfCluster { service, .. }) = &planned {
+        service.lines().for_each(|line| context.io.print_stderr(&kr_text::escape::escape(line)));
+    }
+    let cluster = planned.map_err(settings_error)?;
     report(&cluster.settings, context);
     cluster.notes.iter().for_each(|note| context.note(note));
     Ok(cluster.spec)

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use kr_devcluster::{Cluster, ClusterDir, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up};
-use kr_interchange::{InterchangeError, Snapshots};
+use kr_interchange::{InterchangeError, Snapshot, Snapshots};
 use serde::Deserialize;
 
 use super::clusters::remote_error;
@@ -15,7 +15,8 @@ use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::dev_clusters::{
-    NAME_SUFFIX, cluster_directory, remove_leftovers, root, start_temporary, temporary_name, up_error,
+    NAME_SUFFIX, cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary,
+    temporary_name, up_error,
 };
 use crate::signals::Signals;
 
@@ -40,7 +41,9 @@ pub(super) async fn start(
     began: Instant,
 ) -> Result<(ReadyCluster, Option<Cluster>), CliError> {
     let started = match &launch.snapshot {
-        Some(snapshot) => Up::Started(start_from_snapshot(snapshot, &launch.spec, context).await?),
+        Some(name) => Up::Started(
+            start_from_snapshot(name, open_snapshot(name, context)?, &launch.spec, context).await?,
+        ),
         None => up(&root(context)?, &launch.spec).await.map_err(up_error)?,
     };
     match started {
@@ -51,24 +54,47 @@ pub(super) async fn start(
     }
 }
 
-/// Starts a cluster on free ports and under an unused name, which is deleted when it ends. It is new or a copy of a
-/// snapshot.
-pub(super) async fn start_for_tests(shape: &ShapeArgs, context: &mut Context) -> Result<Cluster, CliError> {
-    let mut name = temporary_name();
-    let Some(snapshot) = &shape.snapshot else { return start_temporary(shape.spec(&name), context).await };
+/// Starts a cluster under an unused name, which is deleted when it ends. It is new or a copy of a snapshot. Without
+/// `ports`, its brokers get free ones.
+pub(super) async fn start_for_tests(
+    shape: &ShapeArgs,
+    ports: &[u16],
+    context: &mut Context,
+) -> Result<Cluster, CliError> {
+    let snapshot = shape
+        .snapshot
+        .as_deref()
+        .map(|name| open_snapshot(name, context).map(|opened| (name, opened)))
+        .transpose()?;
+    ensure_writable_root(context)?;
+    let (port, further) = ports.split_first().unwrap_or((&0, &[]));
+    let mut spec = Spec {
+        port: Some(*port),
+        further_ports: further.to_vec(),
+        ephemeral: true,
+        ..shape.spec(&temporary_name())
+    };
+    let Some((name, snapshot)) = snapshot else { return start_temporary(spec, context).await };
     remove_leftovers(context).await?;
     let root = root(context)?;
-    while ClusterDir::of(&root, &name).dir().exists() {
-        name.push_str(NAME_SUFFIX);
+    while ClusterDir::of(&root, &spec.name).dir().exists() {
+        spec.name.push_str(NAME_SUFFIX);
     }
-    start_from_snapshot(snapshot, &Spec { port: Some(0), ephemeral: true, ..shape.spec(&name) }, context)
-        .await
+    start_from_snapshot(name, snapshot, &spec, context).await
+}
+
+fn open_snapshot(name: &str, context: &Context) -> Result<Snapshot, CliError> {
+    Snapshots::of(&root(context)?).open(name).map_err(interchange_error)
 }
 
 /// Starts a cluster on a copy of a snapshot.
-async fn start_from_snapshot(name: &str, spec: &Spec, context: &mut Context) -> Result<Cluster, CliError> {
+async fn start_from_snapshot(
+    name: &str,
+    snapshot: Snapshot,
+    spec: &Spec,
+    context: &mut Context,
+) -> Result<Cluster, CliError> {
     let root = root(context)?;
-    let snapshot = Snapshots::of(&root).open(name).map_err(interchange_error)?;
     let adoption = snapshot.begin_restore(&root, spec).await.map_err(|error| match error {
         InterchangeError::Cluster(UpError::Exists { name: cluster }) => CliError::failed(format!(
             "cluster \"{cluster}\" exists; only a new cluster can start from a snapshot"

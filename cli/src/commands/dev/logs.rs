@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use kr_devcluster::{LogLine, LogReader, SUPERVISOR, node_log};
+use kr_devcluster::{LogLine, LogReader, REQUESTS_LOG, SUPERVISOR, State, node_log};
 
 use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
@@ -45,11 +45,8 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
         let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
         return Err(CliError::usage(format!("there is no node {unknown}; use {}", ids.join(", "))));
     }
-    let names: Vec<String> = if wanted.is_empty() {
-        ids.into_iter().map(node_log).chain([SUPERVISOR.to_owned()]).collect()
-    } else {
-        wanted.into_iter().map(node_log).collect()
-    };
+    let names: Vec<String> =
+        if wanted.is_empty() { all_logs(&state) } else { wanted.into_iter().map(node_log).collect() };
     let width = names.iter().map(String::len).max().unwrap_or(0);
     let mut reader = LogReader::new(cluster_dir.logs(), names);
     let failed = |error: io::Error| CliError::failed("cannot read the logs").caused_by(error);
@@ -73,11 +70,27 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
     }
 }
 
+/// Returns the names of all logs of a cluster.
+pub(super) fn all_logs(state: &State) -> Vec<String> {
+    state
+        .nodes
+        .iter()
+        .map(|node| node_log(node.id))
+        .chain([SUPERVISOR, REQUESTS_LOG].map(str::to_owned))
+        .collect()
+}
+
 fn is_denial(text: &str) -> bool {
     text.contains(" denied: ") && text.contains(BEFORE_REMEDY)
 }
 
-fn print(lines: &[LogLine], width: usize, target: &Target, context: &mut Context) -> Result<(), CliError> {
+/// Prints lines after the names of their logs, which are padded to `width`.
+pub(super) fn print(
+    lines: &[LogLine],
+    width: usize,
+    target: &Target,
+    context: &mut Context,
+) -> Result<(), CliError> {
     for line in lines {
         let text = match is_denial(&line.text) {
             true => format!("{}{}", line.text, target.options()),

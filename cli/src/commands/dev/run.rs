@@ -65,7 +65,7 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
-    let cluster = start_for_tests(&args.shape, context).await?;
+    let cluster = start_for_tests(&args.shape, &[], context).await?;
     args.shape.note_settings(&cluster.state(), context);
     warn_of_access(&cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);

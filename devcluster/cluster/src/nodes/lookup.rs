@@ -14,7 +14,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::FrameReader;
 use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
-use kr_wire::messages::create_topics_request::CreatableTopic;
+use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use kr_wire::messages::metadata_request::MetadataRequestTopic;
 use kr_wire::messages::{
     ApiVersionsRequest, CreateTopicsRequest, FindCoordinatorRequest, MetadataRequest, MetadataResponse,
@@ -91,14 +91,22 @@ impl<'a> Brokers<'a> {
 
     /// Creates topics. Existing topics are left unchanged.
     pub(crate) async fn create_topics(&self, topics: &[TopicSpec], timeout: Duration) -> Result<(), UpError> {
+        let policy = |policy: &String| {
+            CreatableTopicConfig::default()
+                .with_name("cleanup.policy".into())
+                .with_value(Some(policy.clone().into()))
+        };
+        // Brokers refuse a topic that a request names twice.
+        let distinct = topics.iter().enumerate().filter(|(at, topic)| !topics[..*at].contains(topic));
         let creatable = |topic: &TopicSpec| {
             CreatableTopic::default()
                 .with_name(topic_name(&topic.name))
                 .with_num_partitions(topic.partitions.unwrap_or(-1))
                 .with_replication_factor(topic.replication_factor.unwrap_or(-1))
+                .with_configs(topic.cleanup_policy.iter().map(policy).collect())
         };
         let request = CreateTopicsRequest::default()
-            .with_topics(topics.iter().map(creatable).collect())
+            .with_topics(distinct.map(|(_, topic)| creatable(topic)).collect())
             .with_timeout_ms(i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
         let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
         let response = self.ask(&request.into(), CREATE_TOPICS_VERSION, timeout).await;

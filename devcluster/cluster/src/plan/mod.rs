@@ -226,6 +226,10 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
         planned.node.rack = rack(&spec.racks, index);
     }
     assign_ports(&mut nodes, first);
+    let further = nodes.iter_mut().filter_map(|planned| planned.broker_port.as_mut()).skip(1);
+    for (rule, port) in further.zip(&spec.further_ports) {
+        *rule = if *port == 0 { PortRule::Any } else { PortRule::Exactly(*port) };
+    }
     let profile = spec.profile.unwrap_or_default();
     let mut state =
         State::new(spec.name.clone(), spec.copy_of.clone().unwrap_or(new_id), profile, spec.ephemeral);

@@ -2,6 +2,7 @@
 //! cluster.
 
 pub(crate) mod listen;
+pub(crate) mod scram_credential;
 pub(crate) mod secure_mode;
 pub(crate) mod secure_properties;
 
@@ -15,6 +16,7 @@ use kr_node::Profile;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::listen::AdvertisedAddress;
+use crate::spec::scram_credential::ScramCredential;
 use crate::spec::secure_mode::{CertificateDefect, SecureMode};
 
 /// Maximum number of nodes. They share a process, and the ids of separate controllers start above this number.
@@ -73,6 +75,8 @@ pub struct Spec {
     pub racks: Vec<String>,
     /// Port of the first broker; the next brokers have the next ports. 0 selects any free ports.
     pub port: Option<u16>,
+    /// Ports of the second and further brokers of a new cluster, instead of the next ones. 0 selects a free port.
+    pub further_ports: Vec<u16>,
     /// Port of the first controller, if it is free; the others take the next free ones.
     pub controller_port: Option<u16>,
     /// Address on which brokers listen in addition to 127.0.0.1 and ::1. Applies to this run only.
@@ -103,8 +107,8 @@ pub struct Spec {
     pub fresh: bool,
     /// True if an existing cluster keeps no properties, ports, racks, profile or registry of its earlier runs.
     pub replaces_settings: bool,
-    /// Passwords of the SCRAM users of a new cluster, by name.
-    pub scram_users: BTreeMap<String, String>,
+    /// SCRAM credentials of a new cluster.
+    pub scram_credentials: Vec<ScramCredential>,
     /// Topics to create if they do not exist.
     pub topics: Vec<TopicSpec>,
     /// Metadata snapshot that a new cluster begins with: its brokers, racks, topics, configurations, users, ACLs and
@@ -130,6 +134,8 @@ pub struct TopicSpec {
     pub partitions: Option<i32>,
     /// Number of replicas per partition; absent for the cluster's default.
     pub replication_factor: Option<i16>,
+    /// `cleanup.policy`; absent for the cluster's default. The text form does not have it.
+    pub cleanup_policy: Option<String>,
 }
 
 /// Error for a topic with invalid syntax.
@@ -155,7 +161,7 @@ impl FromStr for TopicSpec {
         if parts.next().is_some() {
             return Err(bad());
         }
-        Ok(Self { name, partitions, replication_factor })
+        Ok(Self { name, partitions, replication_factor, cleanup_policy: None })
     }
 }
 
@@ -215,6 +221,7 @@ mod tests {
             name: "orders".to_owned(),
             partitions,
             replication_factor,
+            cleanup_policy: None,
         };
         assert_eq!("orders".parse(), Ok(topic(None, None)));
         assert_eq!("orders:6".parse(), Ok(topic(Some(6), None)));

@@ -10,9 +10,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kr_node::{Api, Observation, ObservedDetail, RequestInfo, Selector, ServedRequest, Source, Subject};
-use kr_server::{Clock, RequestSink};
-use kr_traffic::{ClientList, ClientTable, TraceLine};
+use kr_node::{
+    Api, Level, Observation, ObservedDetail, RequestInfo, Selector, ServedRequest, Source, Subject,
+};
+use kr_server::{Clock, LogSink, RequestSink};
+use kr_traffic::{ClientList, ClientTable, Refusals, TraceLine};
 use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
 use serde::{Deserialize, Serialize};
@@ -130,16 +132,37 @@ impl Drop for Subscription {
     }
 }
 
+/// Log of the refused requests of all nodes.
+struct RefusalLog {
+    recent: Refusals,
+    sink: LogSink,
+}
+
+impl std::fmt::Debug for RefusalLog {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.recent.fmt(f)
+    }
+}
+
 /// Clients and traces of a cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
     clients: Mutex<ClientTable>,
     traces: Mutex<Vec<RunningTrace>>,
+    refusals: Option<Mutex<RefusalLog>>,
     is_tracing: AtomicBool,
     is_tracing_nodes: AtomicBool,
 }
 
 impl Traffic {
+    /// Creates a receiver that writes refused requests to a log.
+    pub(crate) fn with_log(sink: LogSink) -> Self {
+        Self {
+            refusals: Some(Mutex::new(RefusalLog { recent: Refusals::default(), sink })),
+            ..Self::default()
+        }
+    }
+
     /// Returns the receiver for the requests of a node.
     pub(crate) fn sink(self: &Arc<Self>, node: NodeId) -> RequestSink {
         let (asked, told) = (Arc::clone(self), Arc::clone(self));
@@ -203,6 +226,14 @@ impl Traffic {
     fn observe(&self, node: NodeId, observation: Observation, now: Now) {
         let served = match observation {
             Observation::Served(served) => served,
+            Observation::Refused(refused) => {
+                if let Some(mut log) = self.refusals.as_ref().map(locked)
+                    && let Some(line) = log.recent.line(node, *refused)
+                {
+                    (log.sink)(Level::Info, &line);
+                }
+                return;
+            }
             Observation::Counted { conn, counts } => {
                 return locked(&self.clients).add_counts(node, conn, &counts, now);
             }

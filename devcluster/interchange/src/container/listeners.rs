@@ -4,10 +4,11 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use kr_devcluster::{SecureMode, Spec};
+use kr_devcluster::{MAX_NODES, SecureMode, Spec};
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties};
 
+use super::variables::Vendor;
 use crate::error::InterchangeError;
 
 const LISTENERS: &str = "listeners";
@@ -15,6 +16,43 @@ const ADVERTISED: &str = "advertised.listeners";
 /// Ports of a broker and of a controller whose listeners are not configured.
 const BROKER_PORT: u16 = 9092;
 const CONTROLLER_PORT: u16 = 19092;
+
+/// Converts the hosts and ports that brokers had before `listeners`, and applies the defaults of the vendor's image. As in
+/// Kafka, `listeners` and `advertised.listeners` override them. `is_derived` is true if only the latter was given.
+pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is_derived: bool) {
+    let given = settings.clone();
+    // Kubernetes sets KAFKA_PORT to a URL if a service has the name kafka.
+    let value = |key: &str| given.get(key).filter(|value| !value.contains("://"));
+    let address = |host: Option<&str>, port: Option<&str>| {
+        format!(
+            "PLAINTEXT://{}:{}",
+            host.unwrap_or_default(),
+            port.map_or(BROKER_PORT.to_string(), str::to_owned)
+        )
+    };
+    let (host, port) = (value("host.name"), value("port"));
+    let (public_host, public_port) = (value("advertised.host.name"), value("advertised.port"));
+    let has_own_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
+    let has_default_name =
+        matches!(given.listeners(LISTENERS)[..], [] | [Listener { name: "PLAINTEXT", .. }]);
+    if !has_default_name {
+        return;
+    }
+    if given.get(ADVERTISED).is_none() && public_host.or(public_port).is_some() {
+        let bound = given.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
+        settings.set(
+            ADVERTISED,
+            &address(public_host.or(host), public_port.or(bound.as_deref()).or(port)),
+            None,
+        );
+        ["advertised.host.name", "advertised.port"].iter().for_each(|key| settings.remove(key));
+    }
+    let is_missing = given.get(LISTENERS).is_none() && host.or(port).or(settings.get(ADVERTISED)).is_some();
+    if is_missing || (has_own_default && (is_derived || given.get(LISTENERS).is_none())) {
+        settings.set(LISTENERS, &address(host, port), None);
+        ["host.name", "port"].iter().filter(|key| value(key).is_some()).for_each(|key| settings.remove(key));
+    }
+}
 
 /// Completes the listeners in the settings, and sets the addresses and ports of the cluster unless the options do.
 pub(super) fn apply(
@@ -53,7 +91,8 @@ pub(super) fn apply(
     settings.set(LISTENERS, &entries.join(","), None);
 
     if spec.port != Some(0) {
-        spec.controller_port = Some(of_controller.first().map_or(CONTROLLER_PORT, |listener| listener.port));
+        spec.controller_port =
+            Some(of_controller.first().map_or_else(|| unused_port(&of_brokers), |listener| listener.port));
     }
     spec.port = spec.port.or(of_brokers.first().map(|listener| listener.port));
     let (local, public): (Vec<&Listener<'_>>, Vec<_>) =
@@ -66,6 +105,13 @@ pub(super) fn apply(
         notes.extend(local.iter().map(warning));
     }
     Ok(())
+}
+
+/// Returns a port for the first controller that is far from those of the brokers.
+fn unused_port(listeners: &[Listener<'_>]) -> u16 {
+    let is_far =
+        |port: &u16| listeners.iter().all(|listener| u32::from(listener.port.abs_diff(*port)) >= MAX_NODES);
+    (CONTROLLER_PORT..u16::MAX).find(is_far).unwrap_or(CONTROLLER_PORT)
 }
 
 fn is_local(listener: &Listener<'_>) -> bool {

@@ -5,7 +5,6 @@ use std::path::Path;
 use kr_kafka::configs::list;
 use kr_kafka::jaas;
 use kr_kafka::properties::{Properties, login_key};
-use kr_text::env_file::Variables;
 
 use crate::error::InterchangeError;
 
@@ -44,7 +43,7 @@ pub(super) fn resolve_stores(settings: &mut Properties, secrets: &Path) -> Resul
     Ok(())
 }
 
-fn read(path: &Path) -> Result<String, InterchangeError> {
+pub(super) fn read(path: &Path) -> Result<String, InterchangeError> {
     kr_text::file::read_or_latin1(path).map_err(InterchangeError::at("read", path))
 }
 
@@ -63,16 +62,9 @@ pub fn system_property<'a>(jvm_options: &'a str, name: &str) -> Option<&'a str> 
 
 /// Gives each SASL listener without a JAAS property its entries from the JAAS file: from the section
 /// `LISTENER.KafkaServer`, or else `KafkaServer`.
-pub(super) fn apply_jaas_file(
-    settings: &mut Properties,
-    variables: &Variables,
-) -> Result<(), InterchangeError> {
-    let Some(path) = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options)) else {
-        return Ok(());
-    };
+pub(super) fn apply_jaas_file(settings: &mut Properties, path: &Path) -> Result<(), InterchangeError> {
     let given = settings.clone();
-    let has_sasl = |name: &&str| given.protocol(name).is_some_and(|protocol| protocol.starts_with("SASL"));
-    for listener in given.listeners("listeners").iter().map(|listener| listener.name).filter(has_sasl) {
+    for listener in listeners_with(&given, "SASL") {
         let enabled = given.listener_setting(listener, "sasl.enabled.mechanisms").unwrap_or_default();
         for (mechanism, module) in MODULES {
             let key = login_key(listener, mechanism);
@@ -97,4 +89,26 @@ pub(super) fn apply_jaas_file(
         }
     }
     Ok(())
+}
+
+/// Returns the names of the listeners whose protocol has this part: `SASL` or `SSL`.
+pub(super) fn listeners_with<'a>(settings: &'a Properties, part: &str) -> Vec<&'a str> {
+    let has_part = |name: &&str| settings.protocol(name).unwrap_or(name).contains(part);
+    settings.listeners("listeners").iter().map(|listener| listener.name).filter(has_part).collect()
+}
+
+/// Removes the logins with which brokers would use SCRAM among themselves, so that their passwords are not stored.
+/// Returns their keys.
+pub(super) fn remove_scram_logins(settings: &mut Properties) -> Vec<String> {
+    let is_scram = |key: &str, value: &str| {
+        key.ends_with("sasl.jaas.config")
+            && jaas::parse(value).is_ok_and(|entry| entry.module == "ScramLoginModule")
+    };
+    let keys: Vec<String> = settings
+        .entries()
+        .filter(|(key, value)| is_scram(key, value))
+        .map(|(key, _)| key.to_owned())
+        .collect();
+    keys.iter().for_each(|key| settings.remove(key));
+    keys
 }

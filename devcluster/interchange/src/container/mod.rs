@@ -1,25 +1,34 @@
-//! A dev cluster in the place of the broker of `apache/kafka` or `confluentinc/cp-kafka`.
+//! A dev cluster in the place of the broker in the images of Apache, Confluent, Bitnami, wurstmeister and Debezium.
 //!
 //! The variables and files of the container are its whole configuration, and the options of `kr dev up` override them.
 //! Unlike [`ForeignSettings`] alone, this includes ids, the data directory, listeners and logins.
 
+mod bitnami;
 mod listeners;
 mod logins;
 mod nodes;
+mod peers;
 mod storage;
+mod topics;
+mod variables;
+mod volume;
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
-use kr_devcluster::{ClusterDir, Spec, State, is_deployment_property, parse_cluster_id};
+use kr_devcluster::{
+    ClusterDir, ScramCredential, Spec, State, TopicSpec, is_deployment_property, parse_cluster_id,
+    without_effect,
+};
+use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 use kr_text::env_file::Variables;
 use kr_text::settings_file::SettingsFile;
 
 pub use self::logins::{jaas_file, system_property};
 pub use self::storage::StorageFormat;
+use self::variables::{Vendor, skipped};
 use crate::error::InterchangeError;
-use crate::settings::ForeignSettings;
+use crate::settings::{ForeignSettings, ZOOKEEPER_COMPATIBLE};
 
 /// Settings that become options of the cluster, and not properties of its nodes.
 const OPTIONS: [&str; 10] = [
@@ -35,10 +44,20 @@ const OPTIONS: [&str; 10] = [
     "zookeeper.connect",
 ];
 
+/// Variable of Bitnami's image with the id of a new cluster.
+const NEW_CLUSTER_ID: &str = "KAFKA_KRAFT_CLUSTER_ID";
+
 /// Configuration of a broker in a container.
 pub struct Container {
     settings: Properties,
+    /// All variables that are not empty.
     variables: Variables,
+    vendor: Vendor,
+    /// Root of the container's files.
+    image: PathBuf,
+    jaas_file: Option<PathBuf>,
+    topics: Vec<TopicSpec>,
+    credentials: Vec<ScramCredential>,
     format: StorageFormat,
     notes: Vec<String>,
 }
@@ -55,85 +74,109 @@ pub struct ContainerCluster {
 }
 
 impl Container {
-    /// Reads properties files, and then the variables, of which empty ones count as not set. Key stores and the files with
-    /// their passwords are in `secrets`.
+    /// Reads properties files, and then the variables, of which empty ones count as not set. `image` is the root of the
+    /// container's files.
     ///
     /// # Errors
-    /// Fails if a file cannot be read, or if the broker is one of several containers of a cluster.
-    pub fn read(
-        files: &[PathBuf],
-        mut variables: Variables,
-        secrets: &Path,
-    ) -> Result<Self, InterchangeError> {
-        variables.retain(|_, value| !value.is_empty());
-        let mut sources = Vec::new();
+    /// Fails if a file cannot be read, or the users do not match their passwords.
+    pub fn read(files: &[PathBuf], mut variables: Variables, image: &Path) -> Result<Self, InterchangeError> {
+        let mut notes = Vec::from_iter(variables::remove_empty(&mut variables));
+        let vendor = Vendor::of(&variables);
+        if vendor == Vendor::Debezium {
+            variables::add_prefixes(&mut variables);
+        }
+        let mut of_files = Properties::parse("the container", b"");
         for path in files {
             let file = SettingsFile::read(path).and_then(Properties::of_file);
-            sources.push(file.map_err(|error| InterchangeError::at("read", path)(error.source))?);
+            let file = file.map_err(|error| InterchangeError::at("read", path)(error.source))?;
+            file.entries().for_each(|(key, value)| of_files.set(key, value, None));
         }
-        sources.push(Properties::of_variables("the environment", variables.clone()));
-        let mut settings = Properties::parse("the container", b"");
-        sources.iter().flat_map(Properties::entries).for_each(|(key, value)| settings.set(key, value, None));
-        nodes::check_is_alone(&settings)?;
-        logins::resolve_stores(&mut settings, secrets)?;
-        Ok(Self { settings, variables, format: StorageFormat::default(), notes: Vec::new() })
+        let of_options = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
+        let jaas_file =
+            of_options.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"));
+
+        let mut left = variables.clone();
+        left.remove(NEW_CLUSTER_ID);
+        let topics = topics::take(&mut left, &mut notes);
+        let (mut settings, mut credentials) = (Properties::parse("the container", b""), Vec::new());
+        if vendor == Vendor::Bitnami {
+            let given = combined(&of_files, &left, vendor);
+            credentials = bitnami::take_users(&given, &mut left, jaas_file.is_some(), &mut settings)?;
+            bitnami::take_certificates(&given, &mut left, image, &mut settings)?;
+        }
+        combined(&of_files, &left, vendor).entries().for_each(|(key, value)| settings.set(key, value, None));
+        notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", left)));
+        let has_port =
+            variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
+        if !has_port
+            && variables.contains_key("KAFKA_ADVERTISED_HOST_NAME")
+            && image.join("var/run/docker.sock").exists()
+        {
+            notes.push("warning: Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT".to_owned());
+        }
+        logins::resolve_stores(&mut settings, &image.join("etc/kafka/secrets"))?;
+        let (image, format) = (image.to_owned(), StorageFormat::default());
+        Ok(Self { settings, variables, vendor, image, jaas_file, topics, credentials, format, notes })
     }
 
     /// Reads what `kafka-storage format` has left in `root`, the directory of all clusters. If that is a symbolic link
-    /// and `may_move` is true, points it to the first log directory in the settings, where a volume may be.
+    /// and `may_move` is true, points it to the first log directory in the settings, or to a mounted volume.
     ///
     /// # Errors
     /// Fails if the log directory cannot be created, or the link cannot be replaced.
     pub fn open_data_directory(&mut self, root: &Path, may_move: bool) -> Result<(), InterchangeError> {
         self.format = StorageFormat::read(root)?;
-        let Some(dir) = nodes::log_dirs(&self.settings).first().map(PathBuf::from) else { return Ok(()) };
-        if !may_move || !root.is_symlink() {
-            self.notes.push(format!("the data is in {}, not in {}", root.display(), dir.display()));
-            return Ok(());
+        let dir = nodes::log_dirs(&self.settings).first().map(PathBuf::from);
+        if may_move && root.is_symlink() {
+            return volume::link(root, dir, &self.image, &mut self.notes);
         }
-        fs::create_dir_all(&dir).map_err(InterchangeError::at("create", &dir))?;
-        let dir = dir.canonicalize().map_err(InterchangeError::at("read", &dir))?;
-        let moved = fs::remove_file(root).and_then(|()| std::os::unix::fs::symlink(dir, root));
-        moved.map_err(InterchangeError::at("replace", root))
+        self.notes
+            .extend(dir.map(|dir| format!("the data is in {}, not in {}", root.display(), dir.display())));
+        Ok(())
     }
 
     /// Combines the configuration with the options of the user. The cluster may exist in `root`.
     ///
     /// # Errors
-    /// Fails if a value is invalid, the listeners do not fit the options, or `root` is not writable or has
-    /// the data of another broker.
+    /// Fails if a value is invalid, the listeners do not fit the options, the broker needs other containers, or `root` is
+    /// not writable or has the data of another broker.
     pub fn plan(mut self, options: Spec, root: &Path) -> Result<ContainerCluster, InterchangeError> {
         let cluster_dir = ClusterDir::of(root, &options.name);
-        if root.exists() && rustix::fs::access(root, rustix::fs::Access::WRITE_OK).is_err() {
-            return Err(InterchangeError::refused(
-                format!("cannot write to {}", real_path(root).display()),
-                "give the user of the container write access to the volume",
-            ));
-        }
-        if root.join("meta.properties").exists() && !cluster_dir.holds_state() {
-            return Err(InterchangeError::refused(
-                format!("{} contains the data of Apache Kafka", real_path(root).display()),
-                "mount an empty volume, or copy the data with `kr dev import`; the files are unchanged",
-            ));
-        }
         // The start reports a state that cannot be read.
         let existing = cluster_dir.state().ok().flatten().filter(|state| !options.fresh && !state.ephemeral);
         options.properties.iter().for_each(|(key, value)| self.settings.set(key, value, None));
+        let has_declared_nodes = options.nodes.is_some() || !options.node_ids.is_empty();
         let mut spec = Spec {
             replaces_settings: true,
             secure: options.secure.or_else(|| existing.as_ref()?.secure),
             copy_of: self.cluster_id(&options, existing.is_none())?,
-            scram_users: self.format.scram_users,
+            scram_credentials: [self.credentials, self.format.scram_credentials].concat(),
             ..options
         };
         let brokers = nodes::apply(&self.settings, existing.as_ref(), &mut spec, &mut self.notes)?;
-        listeners::apply(&mut self.settings, brokers, &mut spec, &mut self.notes)?;
-        if spec.secure.is_none() {
-            logins::apply_jaas_file(&mut self.settings, &self.variables)?;
+        let declared = (has_declared_nodes || brokers > 1).then_some(brokers);
+        if let Some(evidence) = peers::evidence(&self.settings, self.vendor, declared) {
+            return Err(peers::refusal(evidence, &self.settings, &self.variables));
         }
+        volume::check(root, &cluster_dir)?;
+        self.notes.extend(peers::note(&self.settings, declared));
+        if !self.settings.is_kraft()
+            && self.settings.get("zookeeper.connect").is_some()
+            && self.settings.get(ZOOKEEPER_COMPATIBLE).is_none()
+        {
+            self.settings.set(ZOOKEEPER_COMPATIBLE, "true", None);
+        }
+        topics::add(self.topics, brokers, &mut spec.topics, &mut self.notes);
+        listeners::apply(&mut self.settings, brokers, &mut spec, &mut self.notes)?;
+        if let Some(path) = self.jaas_file.filter(|_| spec.secure.is_none()) {
+            logins::apply_jaas_file(&mut self.settings, &path)?;
+        }
+        let logins = logins::remove_scram_logins(&mut self.settings);
         OPTIONS.iter().for_each(|key| self.settings.remove(key));
         let is_own = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
         let settings = ForeignSettings::sort(&self.settings, is_own)?;
+        let inert = without_effect(&settings.properties).chain(logins.iter().map(String::as_str));
+        self.notes.splice(..0, skipped("they have no effect here", inert));
         // Properties of the options stay even if they were skipped, so that the start rejects them.
         spec.properties.extend(settings.properties.clone());
         Ok(ContainerCluster { spec, settings, notes: self.notes })
@@ -144,7 +187,8 @@ impl Container {
     fn cluster_id(&self, options: &Spec, is_new: bool) -> Result<Option<String>, InterchangeError> {
         let variable = self.variables.get("CLUSTER_ID").map(|id| id.trim());
         let chosen = options.copy_of.as_deref().or(variable).or_else(|| self.settings.get("cluster.id"));
-        let id = chosen.or(self.format.cluster_id.as_deref().filter(|_| is_new));
+        let of_new = self.variables.get(NEW_CLUSTER_ID).or(self.format.cluster_id.as_ref());
+        let id = chosen.or(of_new.map(|id| id.trim_matches(['"', '\'', ' '])).filter(|_| is_new));
         id.map(parse_cluster_id).transpose().map_err(|reason| {
             InterchangeError::refused(
                 format!("cannot use CLUSTER_ID: {reason}"),
@@ -154,8 +198,23 @@ impl Container {
     }
 }
 
-fn real_path(path: &Path) -> PathBuf {
-    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+/// Returns the settings of the files, overridden by those of the variables.
+fn combined(of_files: &Properties, variables: &Variables, vendor: Vendor) -> Properties {
+    let mut settings = of_files.clone();
+    let of_variables = Properties::of_variables("the environment", variables.clone());
+    of_variables.entries().for_each(|(key, value)| settings.set(key, value, None));
+    let is_given =
+        ["KAFKA_LISTENERS", "KAFKA_CFG_LISTENERS"].iter().any(|name| variables.contains_key(*name));
+    // Listeners that are only derived from the advertised ones do not override a file.
+    let of_file = of_files.get("listeners").filter(|_| !is_given);
+    let covers = |listener: &Listener<'_>| {
+        of_files.bound_listeners().iter().any(|bound| bound.is_named(listener.name))
+    };
+    if let Some(listeners) = of_file.filter(|_| settings.advertised_listeners().iter().all(covers)) {
+        settings.set("listeners", listeners, None);
+    }
+    listeners::apply_older_settings(&mut settings, vendor, !is_given && of_file.is_none());
+    settings
 }
 
 /// Returns the log lines from which Testcontainers and scripts conclude that Kafka is ready, in KRaft and ZooKeeper mode.

@@ -1,32 +1,9 @@
 //! Ids, racks and directories of the nodes in a container. Pure functions.
-//!
-//! A dev cluster is one process, so a container that is only a part of a cluster is refused.
 
 use kr_devcluster::{Spec, State};
 use kr_kafka::properties::Properties;
 
 use crate::error::{InterchangeError, named};
-
-fn part_of_cluster(evidence: String) -> InterchangeError {
-    InterchangeError::refused(
-        format!("cannot run one container for each node: {evidence}"),
-        "keep one container with the roles broker,controller and itself as the only voter, and give it \
-         KR_DEV_OPTIONS=\"--nodes 3\"",
-    )
-}
-
-/// Refuses the settings of a KRaft node that needs other nodes.
-pub(super) fn check_is_alone(settings: &Properties) -> Result<(), InterchangeError> {
-    for key in ["controller.quorum.voters", "controller.quorum.bootstrap.servers"] {
-        if let count @ 2.. = settings.list(key).len() {
-            return Err(part_of_cluster(format!("{key} names {count} controllers")));
-        }
-    }
-    match settings.list("process.roles")[..] {
-        [role] => Err(part_of_cluster(format!("process.roles is only {role}"))),
-        _ => Ok(()),
-    }
-}
 
 pub(super) fn log_dirs(settings: &Properties) -> Vec<&str> {
     settings.list(if settings.get("log.dirs").is_some() { "log.dirs" } else { "log.dir" })
@@ -59,14 +36,6 @@ pub(super) fn apply(
     if let dirs @ 2.. = log_dirs(settings).len() {
         spec.log_dirs = spec.log_dirs.or(Some(dirs as u32));
         notes.push("all log directories are inside the first one".to_owned());
-    }
-    if settings.get("zookeeper.connect").is_some() {
-        // In ZooKeeper mode, nothing else shows that there are more brokers.
-        const FACTOR: &str = "offsets.topic.replication.factor";
-        if let Some(factor) = settings.get(FACTOR).filter(|text| text.parse().is_ok_and(|n: u32| n > count)) {
-            return Err(part_of_cluster(format!("{FACTOR} is {factor}")));
-        }
-        notes.push("ZooKeeper is not used: this container is a whole cluster in KRaft mode".to_owned());
     }
     Ok(count)
 }

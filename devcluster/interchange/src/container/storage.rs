@@ -6,6 +6,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use kr_client::private_file::write_private;
+use kr_devcluster::ScramCredential;
 use serde::{Deserialize, Serialize};
 
 use crate::error::InterchangeError;
@@ -17,8 +18,11 @@ const FILE_NAME: &str = "storage-format.json";
 pub struct StorageFormat {
     /// `cluster.id`
     pub cluster_id: Option<String>,
-    /// Passwords of the first SCRAM users, by name.
-    pub scram_users: BTreeMap<String, String>,
+    /// Credentials of the first SCRAM users.
+    #[serde(default)]
+    pub(super) scram_credentials: Vec<ScramCredential>,
+    /// Passwords by name, in files of release 0.4.0. They are replaced when the file is read.
+    scram_users: BTreeMap<String, String>,
 }
 
 impl StorageFormat {
@@ -32,12 +36,30 @@ impl StorageFormat {
         written.map_err(InterchangeError::at("write", &path))
     }
 
+    /// Adds a credential, which replaces that of the same user and mechanism.
+    pub fn add(&mut self, credential: ScramCredential) {
+        self.scram_credentials
+            .retain(|other| (&other.name, other.mechanism) != (&credential.name, credential.mechanism));
+        self.scram_credentials.push(credential);
+    }
+
     /// Reads the choices. Without a file, there are none.
-    pub(super) fn read(root: &Path) -> Result<Self, InterchangeError> {
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read, or has passwords and cannot be written.
+    pub fn read(root: &Path) -> Result<Self, InterchangeError> {
         let path = root.join(FILE_NAME);
-        match fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
-            read => read.map_err(InterchangeError::at("read", &path)),
+        let mut format: Self = match fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Self::default(),
+            read => read.map_err(InterchangeError::at("read", &path))?,
+        };
+        let passwords = std::mem::take(&mut format.scram_users);
+        if !passwords.is_empty() {
+            format
+                .scram_credentials
+                .extend(passwords.iter().flat_map(|(name, password)| ScramCredential::both(name, password)));
+            format.write(root)?;
         }
+        Ok(format)
     }
 }

@@ -81,6 +81,7 @@ impl<'a> Source<'a> {
 
     /// Adapts the settings for ACLs and quotas, which an open cluster of `kr dev` stores without enforcing them.
     fn translate_access(&mut self) {
+        self.settings.remove(crate::settings::ZOOKEEPER_COMPATIBLE);
         let enforces_quotas = match self.settings.remove(ENFORCE_QUOTAS) {
             Some(value) => value.trim().eq_ignore_ascii_case("true"),
             None => self.listeners.is_secured,

@@ -323,6 +323,15 @@ pub fn served(listener: Listener) -> Vec<i16> {
     kr_wire::api::rows().iter().map(|row| row.key).filter(|key| serves(*key, listener)).collect()
 }
 
+/// Returns whether a response of the API may have only the ids of its topics.
+pub(crate) fn may_omit_topic_names(api_key: i16) -> bool {
+    use ApiKey::{Fetch, OffsetCommit, OffsetFetch, Produce, ShareAcknowledge, ShareFetch};
+    matches!(
+        ApiKey::try_from(api_key),
+        Ok(Produce | Fetch | OffsetCommit | OffsetFetch | ShareFetch | ShareAcknowledge)
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use kr_wire::api::ApiRow;

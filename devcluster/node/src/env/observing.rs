@@ -1,9 +1,11 @@
 //! Steps of the request path that inform the observer. A frame is described when it arrives, before the login sees it.
 
 use bytes::Bytes;
+use kr_log::Piece;
 use kr_wire::api::ApiKey;
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
+use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{self, RequestKind};
 use kr_wire::produce::ProduceRequest;
@@ -11,10 +13,10 @@ use kr_wire::time::Now;
 
 use crate::config::node_secret::offered_secret;
 use crate::event::ConnId;
-use crate::network::conns::Conns;
+use crate::network::conns::{Conn, Conns};
 use crate::network::login::Stage;
 use crate::observation::{Observation, ObservedDetail, RequestOutcome, ServedRequest};
-use crate::request::Token;
+use crate::request::{Answer, Token};
 use crate::selection::{NODE_SOFTWARE, Source};
 
 /// API key and version in place of those of a frame without a header.
@@ -49,8 +51,11 @@ impl Conns {
     }
 
     /// Notes the errors in an encoded response.
-    pub(super) fn observe_errors(&mut self, token: Token, errors: Vec<ErrorCode>) {
-        let Some((conn, position, api_key)) = self.place_of(token) else { return };
+    pub(super) fn observe_errors(&mut self, token: Token, errors: Vec<ErrorCode>, answer: &Answer, now: Now) {
+        let Some((conn, position, api @ (api_key, _))) = self.place_of(token) else { return };
+        if let Answer::Frame(frame) = answer {
+            self.report_refusal((conn, position), api, errors.clone(), frame, now);
+        }
         let Some((state, observer)) = self.with_observer(conn) else { return };
         if let Some(served) = observer.request(conn, position) {
             served.errors = errors;
@@ -109,33 +114,47 @@ impl Conns {
         } else {
             Source::of(header.client_id.as_deref().unwrap_or_default(), software)
         };
+        let Some((state, observer)) = self.with_observer(conn) else { return };
+        if state.sender.as_ref().is_none_or(|known| (known.0, &known.1) != (source, &header.client_id)) {
+            state.sender = Some((source, header.client_id.clone()));
+        }
         let least = match source {
             Source::Client => ObservedDetail::Clients,
             Source::Kr => ObservedDetail::Trace,
             Source::Node => ObservedDetail::TraceWithNodes,
         };
-        if self.observer.detail < least {
+        if observer.detail < least {
             return;
         }
         let served = ServedRequest {
-            conn,
-            address: state.remote,
-            listener: state.listener,
-            source,
-            user: (!state.principal.is_anonymous()).then(|| state.principal.name().to_owned()),
-            header,
-            received: now,
             request,
             request_bytes: frame.len(),
-            response: Vec::new(),
-            errors: Vec::new(),
-            faults: Vec::new(),
-            outcome: RequestOutcome::Answered,
-            reason: None,
-            subjects: Vec::new(),
-            topic_names: self.observer.topic_names.clone(),
+            topic_names: observer.topic_names.clone(),
+            ..report_without_messages(conn, state, source, header, now)
         };
-        self.observer.arrived(state.next_position(), Box::new(served));
+        observer.arrived(state.next_position(), Box::new(served));
+    }
+
+    /// Reports a response with errors, unless it goes to a node. The request has this position on its connection.
+    pub(super) fn report_refusal(
+        &mut self,
+        (conn, position): (ConnId, u64),
+        (api_key, api_version): (i16, i16),
+        errors: Vec<ErrorCode>,
+        response: &Frame<Piece>,
+        now: Now,
+    ) {
+        let Some((state, observer)) = self.with_observer(conn) else { return };
+        let is_node = state.principal.is_node() || state.software_name() == Some(NODE_SOFTWARE);
+        let sender = state.sender.clone().filter(|(source, _)| !is_node && *source != Source::Node);
+        let Some((source, client_id)) = sender else { return };
+        let header = RequestHeader { api_key, api_version, correlation_id: 0, client_id };
+        let mut refused = report_without_messages(conn, state, source, header, now);
+        (refused.errors, refused.response) = (errors, response.clone());
+        if let Some(observed) = observer.request(conn, position) {
+            (refused.request, refused.faults) = (observed.request.clone(), observed.faults.clone());
+        }
+        observer.reports.push_back(Observation::Refused(Box::new(refused)));
     }
 
     /// Returns the request that was registered last for a connection, if it is observed and has not ended.
@@ -172,6 +191,33 @@ impl Conns {
             self.observer.explain(conn, cause);
             self.observe_refusal(conn);
         }
+    }
+}
+
+fn report_without_messages(
+    conn: ConnId,
+    state: &Conn,
+    source: Source,
+    header: RequestHeader,
+    now: Now,
+) -> ServedRequest {
+    ServedRequest {
+        conn,
+        address: state.remote,
+        listener: state.listener,
+        source,
+        user: (!state.principal.is_anonymous()).then(|| state.principal.name().to_owned()),
+        header,
+        received: now,
+        request: Bytes::new(),
+        request_bytes: 0,
+        response: Vec::new(),
+        errors: Vec::new(),
+        faults: Vec::new(),
+        outcome: RequestOutcome::Answered,
+        reason: None,
+        subjects: Vec::new(),
+        topic_names: Default::default(),
     }
 }
 

@@ -25,7 +25,7 @@ impl Env {
             Answer::Now(response) => self.respond(token, *response),
             Answer::Frame(frame) => self.respond_frame(token, frame),
             Answer::WithErrors(errors, answer) => {
-                self.conns.observe_errors(token, errors);
+                self.conns.observe_errors(token, errors, &answer, self.now);
                 self.answer(token, *answer);
             }
             Answer::Throttled(time, answer) => {
@@ -62,9 +62,8 @@ impl Env {
         if let Some(fault) = &fault {
             (fault.late_errors)(&fault.errors, &mut response);
         }
-        if let Origin::Conn { conn, position } = origin {
+        if let Origin::Conn { conn, .. } = origin {
             self.throttle_response(conn, &quota, &mut response);
-            self.conns.observer.responded(conn, position, api_version, &response);
         }
         if let Origin::Envelope { outer, is_retried: true } = origin
             && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER)
@@ -89,6 +88,16 @@ impl Env {
         match origin {
             Origin::Conn { conn, position } => {
                 let frame = frame.into_iter().map(Piece::from).collect();
+                let errors = self.conns.observer.responded(conn, position, api_version, &response);
+                if !errors.is_empty() {
+                    self.conns.report_refusal(
+                        (conn, position),
+                        (api_key, api_version),
+                        errors,
+                        &frame,
+                        self.now,
+                    );
+                }
                 self.send_or_delay(conn, position, frame, fault);
             }
             Origin::Envelope { outer, .. } => self.respond(outer, wrapped(&frame)),

@@ -23,7 +23,7 @@ use crate::quota::RequestQuota;
 use crate::request::endpoint::LocalEndpoint;
 use crate::request::response_changes::ResponseChanges;
 use crate::request::{Context, Sender, Token};
-use crate::selection::NODE_SOFTWARE;
+use crate::selection::{NODE_SOFTWARE, Source};
 
 /// Source of a request, which determines the recipient of the response.
 #[derive(Clone, Debug)]
@@ -72,6 +72,8 @@ pub(crate) struct Conn {
     /// Index of the request whose response a fault rule replaces by closing the connection.
     closes_at: Option<u64>,
     pub(crate) counter: Counter,
+    /// Kind of sender and client id of the last request that was observed.
+    pub(crate) sender: Option<(Source, Option<String>)>,
 }
 
 impl Conn {
@@ -132,6 +134,7 @@ impl Conns {
             first_position: 0,
             closes_at: None,
             counter: Counter::default(),
+            sender: None,
         };
         self.conns.insert(conn, state);
     }
@@ -179,11 +182,11 @@ impl Conns {
         Some((self.conns.get_mut(&conn)?, &mut self.observer))
     }
 
-    /// Returns the connection of an unanswered request, its index there and its API key.
-    pub(crate) fn place_of(&self, token: Token) -> Option<(ConnId, u64, i16)> {
+    /// Returns the connection of an unanswered request, its index there and its API key and version.
+    pub(crate) fn place_of(&self, token: Token) -> Option<(ConnId, u64, (i16, i16))> {
         let pending = self.pending.get(&token)?;
         let Origin::Conn { conn, position } = pending.origin else { return None };
-        Some((conn, position, pending.api_key))
+        Some((conn, position, (pending.api_key, pending.api_version)))
     }
 
     /// Returns the ids of all connections.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use kr_collections::CollectMap as _;
 use kr_log::Piece;
 use kr_metadata::image::Image;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::Frame;
 use kr_wire::ids::{Offset, TopicId};
 use kr_wire::message::ResponseKind;
@@ -40,9 +41,22 @@ pub(crate) struct Observer {
 }
 
 impl Observer {
-    /// Updates the names of the topics for a trace, unless they come from the same metadata.
+    /// Updates the names of the topics for a trace.
     pub(crate) fn learn_topic_names(&mut self, image: &Image, offset: Offset) {
-        if self.detail >= ObservedDetail::Trace && self.names_offset.replace(offset) != Some(offset) {
+        if self.detail >= ObservedDetail::Trace {
+            self.update_topic_names(image, offset);
+        }
+    }
+
+    /// Returns the names of the topics by their ids.
+    pub(crate) fn topic_names(&mut self, image: &Image, offset: Offset) -> Arc<BTreeMap<TopicId, String>> {
+        self.update_topic_names(image, offset);
+        Arc::clone(&self.topic_names)
+    }
+
+    /// Updates the names of the topics, unless they come from the same metadata.
+    fn update_topic_names(&mut self, image: &Image, offset: Offset) {
+        if self.names_offset.replace(offset) != Some(offset) {
             self.topic_names =
                 Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect_map());
         }
@@ -67,15 +81,26 @@ impl Observer {
         self.open.get_mut(&(conn, position)).map(AsMut::as_mut)
     }
 
-    /// Notes the errors of a response.
-    pub(crate) fn responded(&mut self, conn: ConnId, position: u64, version: i16, response: &ResponseKind) {
-        if let Some(request) = self.request(conn, position) {
+    /// Notes the errors of a response, and returns them.
+    pub(crate) fn responded(
+        &mut self,
+        conn: ConnId,
+        position: u64,
+        version: i16,
+        response: &ResponseKind,
+    ) -> Vec<ErrorCode> {
+        let mut errors = Vec::new();
+        if self.detail > ObservedDetail::Off {
             response.errors(version, |code| {
-                if !request.errors.contains(&code) {
-                    request.errors.push(code);
+                if !errors.contains(&code) {
+                    errors.push(code);
                 }
             });
         }
+        if let Some(request) = self.request(conn, position) {
+            request.errors.clone_from(&errors);
+        }
+        errors
     }
 
     /// Ends a request whose response is sent. An empty frame stands for no response.

@@ -39,6 +39,9 @@ pub enum ObservedDetail {
 pub enum Observation {
     /// A request has ended.
     Served(Box<ServedRequest>),
+    /// A response to a client or to `kr` has errors. This report comes in addition to the others, at every level of detail.
+    /// It lacks the body of a request that is not reported otherwise.
+    Refused(Box<ServedRequest>),
     /// Requests of a client were only counted. A report of one of its requests on this connection came before.
     Counted {
         /// The connection.

@@ -5,7 +5,7 @@ use kr_wire::error_code::ErrorCode;
 
 /// Meaning of an error in the response to one API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ErrorKind {
+pub(crate) enum ErrorKind {
     /// Correct clients receive it in normal operation, any number of times.
     Ordinary,
     /// Clients recover from it by themselves, so it matters only if it lasts.
@@ -43,7 +43,7 @@ const RECOVERABLE: [ErrorCode; 5] = [
 ];
 
 impl ErrorKind {
-    pub(super) fn of(api_key: i16, code: ErrorCode) -> Self {
+    pub(crate) fn of(api_key: i16, code: ErrorCode) -> Self {
         if ORDINARY.contains(&code) || ApiKey::try_from(api_key).is_ok_and(|api| is_answer(api, code)) {
             Self::Ordinary
         } else if code.is_retriable() || RECOVERABLE.contains(&code) {

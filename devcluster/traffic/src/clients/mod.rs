@@ -5,7 +5,7 @@
 
 mod client;
 mod commits;
-mod error_kinds;
+pub(crate) mod error_kinds;
 mod errors;
 mod metadata;
 mod producing;

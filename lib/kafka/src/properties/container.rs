@@ -129,6 +129,16 @@ impl Properties {
         self.container.as_ref().map(|container| &container.variables)
     }
 
+    /// Returns the names of the variables that are no setting, or that another variable overrides.
+    pub fn unused_variables(&self) -> Vec<&str> {
+        let Some(Container { variables, names, .. }) = &self.container else { return Vec::new() };
+        variables
+            .keys()
+            .filter(|name| !names.values().any(|used| used == *name))
+            .map(String::as_str)
+            .collect()
+    }
+
     /// Formats the settings of a node in a container as an env file, together with its other variables.
     pub fn env_file(&self) -> Option<String> {
         let container = self.container.as_ref()?;

@@ -186,7 +186,11 @@ fn unknown_topic(
         _ if topic_name::check(name).is_err() => ErrorCode::INVALID_TOPIC_EXCEPTION,
         Some(auto_create) => {
             auto_create.want(name, view.now.mono);
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+            // KafkaJS retries only the error of ZooKeeper mode.
+            match view.settings.is_zookeeper_compatible {
+                true => ErrorCode::LEADER_NOT_AVAILABLE,
+                false => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+            }
         }
         None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
     };

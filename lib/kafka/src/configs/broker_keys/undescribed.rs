@@ -6,7 +6,7 @@ use crate::configs::key::{Key, Kind, Rule, Update};
 
 /// Keys that a node accepts at startup but does not describe.
 #[rustfmt::skip]
-pub static UNDESCRIBED_BROKER_KEYS: [Key; 32] = [
+pub static UNDESCRIBED_BROKER_KEYS: [Key; 33] = [
     key("allow.everyone.if.no.acl.found", Kind::Boolean, Some("false"), Update::ReadOnly, "Allows everyone to use a resource that has no ACLs."),
     ruled(inert("controller.performance.always.log.threshold.ms", Kind::Long, Some("2000"), Update::ReadOnly, "Duration from which an event of the controller is logged."), Rule::AtLeast(0)),
     ruled(inert("controller.performance.sample.period.ms", Kind::Long, Some("60000"), Update::ReadOnly, "Interval between log lines about the performance of the controller."), Rule::AtLeast(100)),
@@ -26,6 +26,7 @@ pub static UNDESCRIBED_BROKER_KEYS: [Key; 32] = [
     inert("internal.metadata.log.segment.bytes", Kind::Int, None, Update::ReadOnly, "Size of a segment of the metadata log, without a lower limit."),
     inert("internal.metadata.max.batch.size.in.bytes", Kind::Int, Some("8388608"), Update::ReadOnly, "Maximum size of a batch in the metadata log."),
     key("kr.quotas.enforce", Kind::Boolean, Some("false"), Update::ReadOnly, "Enforces quotas. True by default with TLS, SASL or an authorizer. Only in kr dev."),
+    key("kr.zookeeper.compatible", Kind::Boolean, Some("false"), Update::ReadOnly, "Answers LEADER_NOT_AVAILABLE for a topic that is being created, as in ZooKeeper mode. Only in kr dev."),
     ruled(inert("log.initial.task.delay.ms", Kind::Long, Some("30000"), Update::ReadOnly, "Delay before the first periodic tasks of the logs."), Rule::AtLeast(0)),
     ruled(key("producer.id.expiration.check.interval.ms", Kind::Int, Some("600000"), Update::ReadOnly, "Interval between checks for expired producer ids."), Rule::AtLeast(1)),
     ruled(inert("remote.log.index.file.cache.ttl.ms", Kind::Long, Some("900000"), Update::ReadOnly, "Lifetime of an unused index from tiered storage."), Rule::AtLeast(-1)),

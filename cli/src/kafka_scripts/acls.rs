@@ -1,0 +1,161 @@
+//! `kafka-acls`: adds, lists and removes ACLs. Like Kafka's script, it lets a user lock themselves out.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use super::call::{Call, ScriptError, words};
+use super::options::ScriptOptions;
+
+pub(super) const OPTIONS: &str = "bootstrap-server= command-config= authorizer-properties= add list remove force topic= group= \
+    cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= allow-principal= \
+    deny-principal= allow-host= deny-host= operation= producer consumer idempotent";
+
+#[derive(Deserialize)]
+struct ListedAcl {
+    principal: String,
+    permission: String,
+    operation: String,
+    resource_type: String,
+    resource_name: String,
+    pattern: String,
+    host: String,
+    existed: Option<bool>,
+}
+
+fn constant(name: &str) -> String {
+    name.to_uppercase().replace('-', "_")
+}
+
+impl ListedAcl {
+    fn resource(&self) -> String {
+        let (kind, pattern) = (constant(&self.resource_type), constant(&self.pattern));
+        format!("ResourcePattern(resourceType={kind}, name={}, patternType={pattern})", self.resource_name)
+    }
+
+    fn entry(&self) -> String {
+        let (operation, permission) = (constant(&self.operation), constant(&self.permission));
+        format!(
+            "(principal={}, host={}, operation={operation}, permissionType={permission})",
+            self.principal, self.host
+        )
+    }
+}
+
+/// Runs `kafka-acls`.
+pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    let options = &mut call.options;
+    options.rename("authorizer-properties", "zookeeper");
+    let action = options.action("add list remove")?;
+    let mut line = resources(options);
+    let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
+    match (action, pattern.as_deref().unwrap_or("literal")) {
+        ("list", _) if line.is_empty() => {}
+        (_, _) if line.is_empty() => return Err(options.missing("a resource, such as --topic").into()),
+        ("add", "literal") => {}
+        ("add", "prefixed") => line.push("--prefix".to_owned()),
+        ("add", _) => return Err(options.missing("the pattern type literal or prefixed").into()),
+        (_, pattern) => line.push(format!("--pattern={}", pattern.replace("match", "applies"))),
+    }
+    line.splice(..0, ["acl".to_owned(), action.to_owned()]);
+    if action == "list" {
+        return list(call, &words(&line)).await;
+    }
+    line.push("--unsafe".to_owned());
+    line.extend((options.flag("force") || action == "add").then(|| "--yes".to_owned()));
+    let mut entries = entries(options);
+    if entries.is_empty() && action == "add" {
+        return Err(options.missing("--allow-principal or --deny-principal").into());
+    }
+    // Without a principal, all ACLs of the resource are removed.
+    entries.resize(entries.len().max(1), Vec::new());
+    call.connect().await?;
+    for entry in entries {
+        let acls: Vec<ListedAcl> = call.items(&[words(&line), words(&entry)].concat()).await?;
+        if action == "add" {
+            let (old, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
+            for acl in old {
+                call.print_escaped(&format!(
+                    "Acl (pattern={}, entry={}) already exists.",
+                    acl.resource(),
+                    acl.entry()
+                ))?;
+            }
+            print_by_resource(call, "Adding", " ", new)?;
+        }
+    }
+    Ok(())
+}
+
+fn resources(options: &mut ScriptOptions) -> Vec<String> {
+    let names = [
+        ("topic", "topic"),
+        ("group", "group"),
+        ("transactional-id", "transactional-id"),
+        ("delegation-token", "token"),
+        ("user-principal", "user"),
+    ];
+    let mut line: Vec<String> =
+        names.iter().flat_map(|(name, option)| options.translated(name, option)).collect();
+    line.extend(options.flag("cluster").then(|| "--cluster".to_owned()));
+    line
+}
+
+/// Returns the options for the allowed and for the denied principals. Kafka's defaults are the operation ALL and the host
+/// `*`, also when it removes ACLs.
+fn entries(options: &mut ScriptOptions) -> Vec<Vec<String>> {
+    let mut entries = Vec::new();
+    for permission in ["allow", "deny"] {
+        let principals = options.translated(&format!("{permission}-principal"), permission);
+        if !principals.is_empty() {
+            let mut hosts = options.translated(&format!("{permission}-host"), "host");
+            hosts.resize(hosts.len().max(1), "--host=*".to_owned());
+            entries.push([principals, hosts].concat());
+        }
+    }
+    if !entries.is_empty() {
+        let mut operations = options.translated("operation", "op");
+        let roles = ["producer", "consumer", "idempotent"].into_iter().filter(|role| options.flag(role));
+        operations.extend(roles.map(|role| format!("--{role}")));
+        operations.resize(operations.len().max(1), "--op=all".to_owned());
+        entries.iter_mut().for_each(|entry| entry.extend(operations.clone()));
+    }
+    entries
+}
+
+async fn list(call: &mut Call, line: &[&str]) -> Result<(), ScriptError> {
+    let principals = call.options.values("principal");
+    call.connect().await?;
+    let acls: Vec<ListedAcl> = call.items(line).await?;
+    if principals.is_empty() {
+        return print_by_resource(call, "Current", "", acls.iter().collect());
+    }
+    for principal in principals {
+        call.print(&format!("ACLs for principal `{principal}`"))?;
+        print_by_resource(
+            call,
+            "Current",
+            "",
+            acls.iter().filter(|acl| acl.principal == principal).collect(),
+        )?;
+    }
+    Ok(())
+}
+
+/// Prints the ACLs below a title for each resource. Kafka has `padding` around the line break after the title.
+fn print_by_resource(
+    call: &mut Call,
+    verb: &str,
+    padding: &str,
+    acls: Vec<&ListedAcl>,
+) -> Result<(), ScriptError> {
+    let mut entries: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    acls.iter().for_each(|acl| entries.entry(acl.resource()).or_default().push(acl.entry()));
+    for (resource, entries) in entries {
+        call.print_escaped(&format!("{verb} ACLs for resource `{resource}`:{padding}"))?;
+        call.context.io.print(padding)?;
+        entries.iter().try_for_each(|entry| call.print_escaped(&format!("\t{entry}")))?;
+        call.print("")?;
+    }
+    Ok(())
+}

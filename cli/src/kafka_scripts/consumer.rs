@@ -1,0 +1,270 @@
+//! `kafka-console-consumer`. It joins a group only if the call names one, and then commits what it has printed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::admin::TopicPartition;
+use kr_client::consume::ReadEvent;
+use kr_client::safety::Operation;
+use kr_client::{Consumer, ConsumerOptions, GroupConsumer, GroupEvent, GroupOptions, ReadPlan, StartAt};
+use kr_ops::error::Kind;
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::{Offset, PartitionId};
+use tokio::time::Instant;
+
+use super::call::{CLIENT_PROPERTY, Call, ScriptError};
+use super::formatter::Formatter;
+use super::groups::DescribedGroup;
+use super::options::ScriptOptions;
+use super::topics::{create_if_missing, matching};
+use crate::error::CliError;
+use crate::signals;
+
+pub(super) const OPTIONS: &str = "bootstrap-server= zookeeper= command-config= consumer.config= command-property= consumer-property= \
+    topic= include= whitelist= group= partition= offset= from-beginning max-messages= timeout-ms= isolation-level= \
+    formatter= property= formatter-property= key-deserializer= value-deserializer=";
+
+/// Progress of a call.
+struct Reading {
+    formatter: Formatter,
+    count: u64,
+    limit: Option<u64>,
+    /// Time without a record after which the call ends. As in Kafka, that is a success.
+    patience: Option<Duration>,
+    last_record: Instant,
+    /// Offsets after the printed records that are not committed yet.
+    positions: BTreeMap<TopicPartition, Offset>,
+}
+
+/// Runs `kafka-console-consumer`.
+pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    let options = &mut call.options;
+    let formatter = Formatter::take(options)?;
+    let limit = options.number("max-messages")?.and_then(|count| count.try_into().ok());
+    let patience =
+        options.number("timeout-ms")?.and_then(|millis| millis.try_into().ok()).map(Duration::from_millis);
+    let pattern = options.value("include whitelist")?;
+    let topic = pattern.is_none().then(|| options.required("topic")).transpose()?;
+    let partition = options.number("partition")?;
+    let start = start(options, partition.is_some())?;
+    let (group, isolation) = (options.value("group")?, options.value("isolation-level")?);
+    let keys = [
+        ("group.id", group),
+        ("isolation.level", isolation),
+        ("auto.offset.reset", None),
+        ("enable.auto.commit", None),
+    ];
+    let given = keys.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
+    call.connect().await?;
+    let [group, isolation, reset, commits] =
+        given.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
+    let start = start.unwrap_or(if reset.as_deref() == Some("earliest") {
+        StartAt::Earliest
+    } else {
+        StartAt::Latest
+    });
+    let isolation = match isolation.as_deref() {
+        None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
+        Some("read_committed") => IsolationLevel::ReadCommitted,
+        Some(_) => {
+            return Err(call
+                .options
+                .missing("read_committed or read_uncommitted as the isolation level")
+                .into());
+        }
+    };
+    let topics = match topic {
+        Some(topic) => create_if_missing(call, &topic).await.map(|()| vec![topic])?,
+        None => matching(call, pattern.as_deref(), false).await?,
+    };
+    if topics.is_empty() {
+        return Err(CliError::failed("no topic matches --include").into());
+    }
+    let consumer = ConsumerOptions { isolation, ..ConsumerOptions::default() };
+    let mut reading = Reading {
+        formatter,
+        count: 0,
+        limit,
+        patience,
+        last_record: Instant::now(),
+        positions: BTreeMap::new(),
+    };
+    let outcome = match (group, partition) {
+        (Some(_), Some(_)) => {
+            return Err(CliError::usage("a group and --partition exclude each other").into());
+        }
+        (Some(group), None) => {
+            let options = GroupOptions::new(group, topics.into_iter().map(Arc::from).collect());
+            let options = GroupOptions { start, to_the_end: false, consumer, ..options };
+            reading.in_group(call, options, commits.as_deref() != Some("false")).await
+        }
+        (None, _) => {
+            let consumer = assigned_consumer(call, &topics, partition, start, consumer).await?;
+            reading.without_group(call, consumer).await
+        }
+    };
+    call.context.io.print_stderr(&format!("Processed a total of {} messages", reading.count));
+    outcome
+}
+
+fn start(options: &mut ScriptOptions, has_partition: bool) -> Result<Option<StartAt>, CliError> {
+    match options.value("offset")?.map(|text| text.to_lowercase()).as_deref() {
+        None => Ok(options.flag("from-beginning").then_some(StartAt::Earliest)),
+        Some(_) if !has_partition => Err(options.missing("--partition with --offset")),
+        Some("earliest") => Ok(Some(StartAt::Earliest)),
+        Some("latest") => Ok(Some(StartAt::Latest)),
+        Some(text) => match text.parse() {
+            Ok(offset @ 0..) => Ok(Some(StartAt::Offset(Offset(offset)))),
+            _ => Err(options.missing("earliest, latest or an offset after --offset")),
+        },
+    }
+}
+
+fn plan(topic: &Arc<str>, index: usize, start: StartAt) -> ReadPlan {
+    let topic_partition = TopicPartition::new(Arc::clone(topic), PartitionId(index as i32));
+    ReadPlan { topic_partition, start, to_the_end: false, stop: None }
+}
+
+async fn assigned_consumer(
+    call: &mut Call,
+    topics: &[String],
+    partition: Option<i64>,
+    start: StartAt,
+    options: ConsumerOptions,
+) -> Result<Consumer, CliError> {
+    let client = call.context.client().await?;
+    let mut consumer = Consumer::new(&client, options);
+    for (name, described) in client.describe_topics(&super::call::words(topics)).await? {
+        let (name, count) = (Arc::<str>::from(name), described?.partitions.len());
+        let chosen = (0..count).filter(|index| partition.is_none_or(|wanted| wanted == *index as i64));
+        let plans: Vec<ReadPlan> = chosen.map(|index| plan(&name, index, start)).collect();
+        match partition {
+            Some(index) if plans.is_empty() => {
+                return Err(CliError::failed(format!("topic \"{name}\" has no partition {index}")));
+            }
+            Some(_) => {}
+            None => consumer.watch_partitions(name, count),
+        }
+        consumer.add(plans);
+    }
+    Ok(consumer)
+}
+
+async fn until_interrupted(work: impl Future<Output = Result<(), ScriptError>>) -> Result<(), ScriptError> {
+    tokio::select! {
+        outcome = work => outcome,
+        () = signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted").into()),
+    }
+}
+
+impl Reading {
+    /// Waits for the next event. Returns `None` after the last record, or after the timeout.
+    async fn next<T>(
+        &self,
+        event: impl Future<Output = Result<Option<T>, kr_client::Error>>,
+    ) -> Result<Option<T>, CliError> {
+        Ok(match self.patience.and_then(|patience| self.last_record.checked_add(patience)) {
+            _ if self.limit == Some(self.count) => None,
+            Some(deadline) => tokio::time::timeout_at(deadline, event).await.unwrap_or(Ok(None))?,
+            None => event.await?,
+        })
+    }
+
+    async fn without_group(&mut self, call: &mut Call, mut consumer: Consumer) -> Result<(), ScriptError> {
+        until_interrupted(async {
+            while let Some(event) = self.next(consumer.next_event()).await? {
+                if let ReadEvent::Grown { topic, before, count } = &event {
+                    consumer.add(
+                        (*before..*count)
+                            .map(|index| plan(topic, index, StartAt::Earliest))
+                            .collect::<Vec<_>>(),
+                    );
+                }
+                self.print(call, event)?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn in_group(
+        &mut self,
+        call: &mut Call,
+        options: GroupOptions,
+        commits: bool,
+    ) -> Result<(), ScriptError> {
+        let operations =
+            [Operation::GROUP_JOIN, Operation::GROUP_MEMBER_REMOVE, Operation::GROUP_OFFSETS_SET];
+        let mut member = GroupConsumer::new(&call.context.client_for(&operations).await?, options.clone());
+        let outcome = until_interrupted(async {
+            while let Some(event) = self.next(member.next()).await? {
+                match event {
+                    GroupEvent::Assigned(partitions) => self.begin(call, &options, &partitions).await?,
+                    GroupEvent::Read(event) => self.print(call, event)?,
+                    GroupEvent::Delayed(error) => call.context.warn(&format!("warning: {error}; retrying")),
+                    GroupEvent::Revoking | GroupEvent::Idle => {}
+                }
+                // A commit that fails is repeated after the next event.
+                if !commits || member.commit(&self.positions).await.is_ok() {
+                    self.positions.clear();
+                }
+            }
+            Ok(())
+        })
+        .await;
+        self.positions.retain(|_, _| commits);
+        let leaving = async { member.commit(&self.positions).await.and(member.leave().await) };
+        if outcome.is_err() {
+            signals::leave(leaving).await;
+            return outcome;
+        }
+        Ok(leaving.await.map_err(CliError::from)?)
+    }
+
+    /// Notes the start of partitions without a committed offset, so that the next call continues there even if this one
+    /// gets no record.
+    async fn begin(
+        &mut self,
+        call: &mut Call,
+        options: &GroupOptions,
+        assigned: &[TopicPartition],
+    ) -> Result<(), ScriptError> {
+        self.positions.clear();
+        let groups: Vec<DescribedGroup> = call.items(&["group", "describe", "--", &options.group]).await?;
+        for row in groups.iter().flat_map(|group| &group.offsets).filter(|row| row.committed.is_none()) {
+            let partition = TopicPartition::new(Arc::<str>::from(&*row.topic), PartitionId(row.partition));
+            let start =
+                if options.start == StartAt::Earliest { row.start } else { row.stable_end.or(row.end) };
+            self.positions.extend(
+                start.filter(|_| assigned.contains(&partition)).map(|start| (partition, Offset(start))),
+            );
+        }
+        Ok(())
+    }
+
+    fn print(&mut self, call: &mut Call, event: ReadEvent) -> Result<(), CliError> {
+        let chunk = match event {
+            ReadEvent::Records(chunk) => chunk,
+            ReadEvent::Lost { error, .. } => return Err(error.into()),
+            ReadEvent::Delayed { topic_partition, reason } => {
+                call.context.warn(&format!("warning: {topic_partition}: {reason}; retrying"));
+                return Ok(());
+            }
+            _ => return Ok(()),
+        };
+        let (io, mut next) = (&mut call.context.io, chunk.next);
+        for record in chunk.to_records()? {
+            if self.limit == Some(self.count) {
+                next = record.offset;
+                break;
+            }
+            io.print(self.formatter.line(&record, io.stdout_is_terminal)?)?;
+            self.count += 1;
+        }
+        io.flush()?;
+        self.last_record = Instant::now();
+        self.positions.insert(chunk.topic_partition, next);
+        Ok(())
+    }
+}

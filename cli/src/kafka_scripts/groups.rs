@@ -1,0 +1,254 @@
+//! `kafka-consumer-groups`: lists, describes and deletes groups, and resets their offsets.
+
+use serde::Deserialize;
+
+use super::call::{Call, ScriptError, words};
+use super::cluster::active_brokers;
+use super::options::ScriptOptions;
+use crate::error::CliError;
+
+pub(super) const OPTIONS: &str = "bootstrap-server= command-config= list describe delete reset-offsets group= all-groups \
+    offsets members state? topic= all-topics to-earliest to-latest to-current to-offset= to-datetime= by-duration= shift-by= \
+    from-file= dry-run execute";
+
+/// Title of a column with its minimum width. The last column is not padded if that is 0.
+type Column = (&'static str, usize);
+
+const GROUP: Column = ("GROUP", 15);
+const TOPIC: Column = ("TOPIC", 15);
+const PARTITION: Column = ("PARTITION", 10);
+const MEMBER: Column = ("CONSUMER-ID", 15);
+const HOST: Column = ("HOST", 15);
+
+#[derive(Deserialize)]
+struct ListedGroup {
+    group: String,
+    state: Option<String>,
+    protocol_type: Option<String>,
+}
+
+/// Item of `kr group describe`.
+#[derive(Deserialize)]
+pub(super) struct DescribedGroup {
+    group: String,
+    state: String,
+    assignor: Option<String>,
+    coordinator: Option<i32>,
+    members: Vec<DescribedMember>,
+    pub(super) offsets: Vec<DescribedOffset>,
+}
+
+#[derive(Deserialize)]
+struct DescribedMember {
+    member_id: String,
+    host: String,
+    client_id: String,
+    partitions: Vec<String>,
+}
+
+/// Partition that a group reads or has read.
+#[derive(Deserialize)]
+pub(super) struct DescribedOffset {
+    pub(super) topic: String,
+    pub(super) partition: i32,
+    pub(super) committed: Option<i64>,
+    pub(super) start: Option<i64>,
+    pub(super) end: Option<i64>,
+    pub(super) stable_end: Option<i64>,
+    member_id: Option<String>,
+    host: Option<String>,
+    client_id: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct ResetOffset {
+    group: String,
+    topic: String,
+    partition: i32,
+    new: Option<i64>,
+}
+
+/// Runs `kafka-consumer-groups`.
+pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    match call.options.action("list describe delete reset-offsets")? {
+        "list" => list(call).await,
+        "describe" => describe(call).await,
+        "delete" => delete(call).await,
+        _ => reset(call).await,
+    }
+}
+
+fn cell(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
+}
+
+fn print_table<const N: usize>(
+    call: &mut Call,
+    columns: [Column; N],
+    mut rows: Vec<[String; N]>,
+) -> Result<(), ScriptError> {
+    let width = |at: usize| match columns[at].1 {
+        0 => 0,
+        least => rows.iter().map(|row| row[at].chars().count()).fold(least, usize::max),
+    };
+    let widths: [usize; N] = std::array::from_fn(width);
+    rows.insert(0, columns.map(|(title, _)| title.to_owned()));
+    rows.iter().try_for_each(|row| {
+        let cells: Vec<String> =
+            row.iter().zip(widths).map(|(text, width)| format!("{text:width$}")).collect();
+        call.print_escaped(&cells.join(" "))
+    })
+}
+
+async fn consumer_groups(call: &mut Call, filter: &[&str]) -> Result<Vec<ListedGroup>, ScriptError> {
+    let mut groups: Vec<ListedGroup> = call.items(&[&["group", "list"], filter].concat()).await?;
+    groups.retain(|group| matches!(group.protocol_type.as_deref(), None | Some("" | "consumer")));
+    Ok(groups)
+}
+
+/// Connects, and returns the groups of `--group` or `--all-groups`.
+async fn selected(call: &mut Call) -> Result<Vec<String>, ScriptError> {
+    let names = call.options.values("group");
+    if names.is_empty() && !call.options.flag("all-groups") {
+        return Err(call.options.missing("--group or --all-groups").into());
+    }
+    call.connect().await?;
+    if !names.is_empty() {
+        return Ok(names);
+    }
+    Ok(consumer_groups(call, &[]).await?.into_iter().map(|listed| listed.group).collect())
+}
+
+async fn list(call: &mut Call) -> Result<(), ScriptError> {
+    let states = call.options.value("state")?;
+    call.connect().await?;
+    let filter: Vec<&str> = states
+        .iter()
+        .flat_map(|states| kr_kafka::configs::list(states))
+        .flat_map(|state| ["--state", state])
+        .collect();
+    let groups = consumer_groups(call, &filter).await?;
+    if states.is_none() {
+        return groups.iter().try_for_each(|listed| call.print_escaped(&listed.group));
+    }
+    print_table(
+        call,
+        [("GROUP", 25), ("STATE", 20)],
+        groups.into_iter().map(|listed| [listed.group, cell(listed.state)]).collect(),
+    )
+}
+
+async fn describe(call: &mut Call) -> Result<(), ScriptError> {
+    let section = call.options.action("offsets members state").unwrap_or("offsets");
+    for name in selected(call).await? {
+        for group in call.items::<DescribedGroup>(&["group", "describe", "--", &name]).await? {
+            if group.members.is_empty() {
+                call.context.io.flush()?;
+                call.context.io.print_stderr("");
+                call.context.warn(&format!("Consumer group '{name}' has no active members."));
+            }
+            call.print("")?;
+            match section {
+                "members" => print_members(call, group)?,
+                "state" => print_state(call, group).await?,
+                _ => print_offsets(call, group)?,
+            }
+        }
+    }
+    Ok(())
+}
+
+fn print_offsets(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+    let row = |row: DescribedOffset| {
+        let lag = row.end.zip(row.committed).map(|(end, committed)| end.saturating_sub(committed));
+        let [committed, end, lag] = [row.committed, row.end, lag].map(cell);
+        let [member, host, client] = [row.member_id, row.host, row.client_id].map(cell);
+        [group.group.clone(), row.topic, row.partition.to_string(), committed, end, lag, member, host, client]
+    };
+    let [committed, end, lag] = ["CURRENT-OFFSET", "LOG-END-OFFSET", "LAG"].map(|title| (title, 15));
+    let columns = [GROUP, TOPIC, PARTITION, committed, end, lag, MEMBER, HOST, ("CLIENT-ID", 0)];
+    print_table(call, columns, group.offsets.into_iter().map(row).collect())
+}
+
+fn print_members(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+    let row = |member: DescribedMember| {
+        [
+            group.group.clone(),
+            member.member_id,
+            member.host,
+            member.client_id,
+            member.partitions.len().to_string(),
+        ]
+    };
+    print_table(
+        call,
+        [GROUP, MEMBER, HOST, ("CLIENT-ID", 15), ("#PARTITIONS", 16)],
+        group.members.into_iter().map(row).collect(),
+    )
+}
+
+async fn print_state(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+    let coordinator =
+        active_brokers(call).await?.into_iter().find(|broker| Some(broker.id) == group.coordinator);
+    let coordinator = coordinator.map(|broker| format!("{}  ({})", cell(broker.address), broker.id));
+    let row =
+        [group.group, cell(coordinator), cell(group.assignor), group.state, group.members.len().to_string()];
+    print_table(
+        call,
+        [GROUP, ("COORDINATOR (ID)", 25), ("ASSIGNMENT-STRATEGY", 20), ("STATE", 20), ("#MEMBERS", 0)],
+        vec![row],
+    )
+}
+
+async fn delete(call: &mut Call) -> Result<(), ScriptError> {
+    let names = selected(call).await?;
+    if !names.is_empty() {
+        call.change(&[&["group", "delete", "--yes", "--"], &words(&names)[..]].concat()).await?;
+    }
+    call.print_escaped(&format!(
+        "Deletion of requested consumer groups ('{}') was successful.",
+        names.join("', '")
+    ))
+}
+
+/// Takes the option that selects the new offsets, and returns the value for `--to`.
+fn position(options: &mut ScriptOptions) -> Result<String, CliError> {
+    Ok(if let Some(offset) = options.number("to-offset")? {
+        offset.max(0).to_string()
+    } else if let Some(shift) = options.number("shift-by")? {
+        format!("{shift:+}")
+    } else if let Some(time) = options.value("to-datetime")? {
+        // Kafka reads a time without a zone as UTC.
+        let has_zone = time.split_once('T').is_none_or(|(_, clock)| clock.contains(['Z', '+', '-']));
+        if has_zone { time } else { time + "Z" }
+    } else if let Some(duration) = options.value("by-duration")? {
+        format!("-{duration}")
+    } else if let Some(file) = options.value("from-file")? {
+        format!("file:{file}")
+    } else {
+        options.action("to-earliest to-latest to-current")?.replace("to-", "")
+    })
+}
+
+async fn reset(call: &mut Call) -> Result<(), ScriptError> {
+    let options = &mut call.options;
+    let mode = options.action("dry-run execute").ok();
+    let mut line = vec![format!("--to={}", position(options)?)];
+    line.push(if mode == Some("execute") { "--yes" } else { "--dry-run" }.to_owned());
+    line.extend(options.translated("topic", "topic"));
+    line.extend(options.flag("all-topics").then(|| "--all-topics".to_owned()));
+    let names = selected(call).await?;
+    if mode.is_none() {
+        call.context.warn("warning: without --execute, the offsets are not changed");
+    }
+    call.context.global.quiet = true;
+    let existing = consumer_groups(call, &[]).await?;
+    let mut offsets: Vec<ResetOffset> = Vec::new();
+    for name in &names {
+        let verb = if existing.iter().any(|listed| listed.group == *name) { "reset" } else { "create" };
+        offsets.extend(call.items(&[&["group", verb], &words(&line)[..], &["--", name]].concat()).await?);
+    }
+    call.print("")?;
+    let row = |row: ResetOffset| [row.group, row.topic, row.partition.to_string(), cell(row.new)];
+    print_table(call, [GROUP, TOPIC, PARTITION, ("NEW-OFFSET", 0)], offsets.into_iter().map(row).collect())
+}

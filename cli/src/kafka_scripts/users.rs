@@ -1,0 +1,176 @@
+//! `kafka-configs` for users and clients: quotas and SCRAM credentials.
+
+use std::collections::BTreeMap;
+use std::io::Cursor;
+
+use kr_devcluster::ClusterDir;
+use serde::Deserialize;
+
+use super::call::{Call, ScriptError, words};
+use super::formatter::java_double;
+use super::storage::{ScramFields, edit_format};
+use crate::dev_clusters::root;
+
+/// Entities of one type that a call selects.
+pub(super) enum EntityName {
+    Named(String),
+    Default,
+    All,
+}
+
+impl EntityName {
+    /// Returns true if it selects this name, or the default entity for `None`.
+    fn selects(&self, name: Option<&str>) -> bool {
+        match self {
+            Self::Named(own) => name == Some(own),
+            Self::Default => name.is_none(),
+            Self::All => true,
+        }
+    }
+}
+
+/// Values of `--add-config` and `--delete-config`.
+pub(super) struct ConfigEdits {
+    pub(super) added: Vec<(String, String)>,
+    pub(super) deleted: Vec<String>,
+}
+
+impl ConfigEdits {
+    /// Runs `kr NOUN set` and `kr NOUN unset` for an entity.
+    pub(super) async fn apply(
+        &self,
+        call: &mut Call,
+        noun: &str,
+        entity: &[&str],
+    ) -> Result<(), ScriptError> {
+        let added: Vec<String> = self.added.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        for (verb, entries) in [("set", &added), ("unset", &self.deleted)] {
+            if !entries.is_empty() {
+                call.change(&[&[noun, verb, "--yes"], entity, &words(entries)].concat()).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[derive(Deserialize)]
+struct ListedQuota {
+    entity: Vec<QuotaEntityPart>,
+    key: String,
+    value: f64,
+}
+
+#[derive(Deserialize)]
+struct QuotaEntityPart {
+    r#type: String,
+    name: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct ListedUser {
+    name: String,
+    credentials: Vec<ListedCredential>,
+}
+
+#[derive(Deserialize)]
+struct ListedCredential {
+    mechanism: String,
+    iterations: i32,
+}
+
+/// Changes the quotas or the credentials of a `user` or a `client`.
+pub(super) async fn alter(
+    call: &mut Call,
+    kind: &str,
+    name: &EntityName,
+    edits: &ConfigEdits,
+) -> Result<(), ScriptError> {
+    let mut keys = edits.added.iter().map(|(key, _)| key).chain(&edits.deleted);
+    let entity = match (kind, name, keys.any(|key| key.starts_with("SCRAM-"))) {
+        ("user", EntityName::Named(name), true) => return alter_credentials(call, name, edits).await,
+        (_, _, true) => return Err(call.options.missing("the name of a user for SCRAM credentials").into()),
+        ("user", EntityName::Named(name), _) => format!("--user={name}"),
+        (_, EntityName::Named(name), _) => format!("--client-id={name}"),
+        _ => format!("--{kind}-default"),
+    };
+    call.connect().await?;
+    edits.apply(call, "quota", &[&entity, "--"]).await
+}
+
+async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> Result<(), ScriptError> {
+    let parse = |(mechanism, fields): &(String, String)| {
+        ScramFields::parse(&call.options, mechanism, fields, Some(name))
+    };
+    let credentials = edits.added.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+    // In ZooKeeper mode, a broker's container can create users before it starts the broker.
+    let is_broker = call
+        .context
+        .environment
+        .variables()
+        .any(|(name, _)| name.starts_with("KAFKA_") && name.ends_with("_LISTENERS"));
+    let is_running =
+        root(&call.context).is_ok_and(|root| ClusterDir::all(&root).iter().any(ClusterDir::is_running));
+    if is_broker && !is_running && edits.deleted.is_empty() && call.options.flag("zookeeper") {
+        call.options.finish()?;
+        call.context.note("the user is created when this container starts a new cluster");
+        return Ok(edit_format(&call.context, |format| {
+            credentials.iter().for_each(|fields| format.add(fields.credential(fields.hash)))
+        })?);
+    }
+    call.connect().await?;
+    for ScramFields { hash, password, iterations, .. } in credentials {
+        call.context.io.stdin = Some(Box::new(Cursor::new(password)));
+        let mechanism = format!("--mechanism={}", hash.mechanism().name().to_lowercase());
+        let iterations = format!("--iterations={iterations}");
+        call.change(&["user", "set", "--yes", "--password-stdin", &mechanism, &iterations, "--", name])
+            .await?;
+    }
+    for mechanism in &edits.deleted {
+        call.change(&[
+            "user",
+            "delete",
+            "--yes",
+            "--unsafe",
+            "--mechanism",
+            &mechanism.to_lowercase(),
+            "--",
+            name,
+        ])
+        .await?;
+    }
+    Ok(())
+}
+
+/// Prints the quotas and the credentials of users or clients.
+pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName) -> Result<(), ScriptError> {
+    call.connect().await?;
+    let label = if kind == "user" { "user-principal" } else { "client-id" };
+    let mut quotas: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for ListedQuota { entity, key, value } in call.items(&["quota", "list"]).await? {
+        if let [QuotaEntityPart { r#type, name }] = &entity[..]
+            && r#type.starts_with(kind)
+            && selected.selects(name.as_deref())
+        {
+            let entity = name
+                .as_ref()
+                .map_or_else(|| format!("the default {label}"), |name| format!("{label} '{name}'"));
+            quotas.entry(entity).or_default().push(format!("{key}={}", java_double(value)));
+        }
+    }
+    for (entity, values) in quotas {
+        call.print_escaped(&format!("Quota configs for {entity} are {}", values.join(", ")))?;
+    }
+    let users: Vec<ListedUser> =
+        if kind == "user" { call.items(&["user", "list"]).await? } else { Vec::new() };
+    for ListedUser { name, credentials } in users.iter().filter(|user| selected.selects(Some(&user.name))) {
+        let shown: Vec<String> = credentials
+            .iter()
+            .map(|each| format!("{}=iterations={}", each.mechanism, each.iterations))
+            .collect();
+        call.print_escaped(&format!(
+            "SCRAM credential configs for {label} '{name}' are {}",
+            shown.join(", ")
+        ))?;
+    }
+    Ok(())
+}
