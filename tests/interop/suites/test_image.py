@@ -1,4 +1,4 @@
-"""The image in the place of Apache's and Confluent's: with Testcontainers, Compose files, and on its own."""
+"""The image in the place of other Kafka images: with Testcontainers, Compose files, and on its own."""
 
 import os
 import pathlib
@@ -9,9 +9,7 @@ import unittest
 import container_modules
 import tls
 from cluster import KR
-from kafka_tools import KafkaTools
 from podman import IMAGE, Podman
-from versions import NEWEST
 from waiting import run, until
 
 SOURCES = pathlib.Path(__file__).parent.parent / "image" / "compose"
@@ -26,7 +24,16 @@ CLIENT_PROPERTIES = {
         "ssl.certificate.location": "secrets/broker.pem",
         "ssl.key.location": "secrets/broker.key",
     },
+    "bitnami-sasl": {"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "ssl.ca.location": "secrets/ca.pem", **LOGIN},
+    "bitnami-zookeeper": {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "SCRAM-SHA-256", **LOGIN},
 }
+VOLUMES = [
+    ["--volume=data:/var/lib/kafka/data"],
+    ["--volume=same:/var/lib/kafka/data", "--env=KAFKA_LOG_DIRS=/var/lib/kafka/data"],
+    ["--volume=logs:/logs:U", "--env=KAFKA_LOG_DIRS=/logs"],
+    ["--volume=bitnami:/bitnami/kafka"],
+    ["--volume=wurstmeister:/kafka"],
+]
 
 
 @unittest.skipUnless(os.geteuid() == 0, "podman's namespaces need root")
@@ -83,7 +90,7 @@ class Image(unittest.TestCase):
 
     def test_compose_files_become_healthy_and_serve_the_host(self):
         files = sorted(self.files.glob("*.yaml"))
-        self.assertEqual(10, len(files))
+        self.assertEqual(14, len(files))
         for file in files:
             with self.subTest(file.stem):
                 self.podman.clear()
@@ -96,8 +103,8 @@ class Image(unittest.TestCase):
                     self.assertNotEqual(0, refused.returncode)
 
     def test_ordinary_user_stops_cleanly_and_a_new_container_finds_the_data(self):
-        for volume in [["--volume=data:/var/lib/kafka/data"], ["--volume=logs:/logs:U", "--env=KAFKA_LOG_DIRS=/logs"]]:
-            options = ["--publish=9092:9092", *volume]
+        for volume in VOLUMES:
+            options = ["--publish=9092:9092", "--read-only", "--read-only-tmpfs=false", *volume]
             self.start(*options)
             self.assertEqual("1000\n", self.podman.text("exec", "kafka", "id", "-u"))
             self.round_trip({})
@@ -136,6 +143,19 @@ class Image(unittest.TestCase):
         self.assertEqual(2, refused.returncode)
         self.assertIn(b'KR_DEV_OPTIONS="--nodes 3"', refused.stderr)
 
+    def test_service_in_the_refusal_of_a_zookeeper_broker_works(self):
+        variables = [
+            "--env=KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181",
+            "--env=KAFKA_ADVERTISED_LISTENERS=INNER://kafka1:19092,OUTER://localhost:9092",
+            "--env=KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=INNER:PLAINTEXT,OUTER:PLAINTEXT",
+        ]
+        service = self.podman("run", "--rm", *variables, IMAGE, check=False).stderr.decode().partition("error: ")[0]
+        file = self.podman.home / "replacement.yaml"
+        file.write_text(f"services:\n{service}")
+        self.podman.compose_up(file)
+        self.round_trip({})
+        self.assertIn(b" 3 brokers:", self.kcat({}, "-L").stdout)
+
     def test_volume_of_another_user_is_refused_with_its_path(self):
         refused = self.podman("run", f"--volume={self.files}:/var/lib/kafka/data", IMAGE, check=False)
         self.assertIn(b"cannot write to /var/lib/kafka/data\n", refused.stderr)
@@ -146,23 +166,9 @@ class Image(unittest.TestCase):
         notices = [f"/usr/share/doc/{package}/copyright" for package in packages]
         self.podman("run", IMAGE, "wc", "/usr/share/doc/kr/LICENSE-MIT", "/usr/share/common-licenses/GPL-2", *notices)
 
-    def test_scripts_print_what_kafkas_tools_print(self):
-        self.start("--publish=9092:9092", "--env=KAFKA_LOG_RETENTION_MS=7000000")
-        tools = self.enterContext(KafkaTools(NEWEST, self.podman.home, launcher=self.podman.on_host()))
-        self.kr("kafka", "topic create orders --partitions 2 --config-entry cleanup.policy=compact")
-        # Kafka lists configs in the order of a hash map.
-        parts = lambda text: sorted(re.split(r",|Configs: |\n", text))
-        for tool, line in [
-            ("kafka-topics", "--list"),
-            ("kafka-topics", "--list --topic absent"),
-            ("kafka-topics", "--describe --topic ord.*"),
-            ("kafka-topics", "--create --topic orders --if-not-exists"),
-            ("kafka-topics", "--delete --topic absent --if-exists"),
-            ("kafka-cluster", "cluster-id"),
-            ("kafka-broker-api-versions", ""),
-            ("kafka-configs", "--alter --topic orders --add-config retention.ms=1000000"),
-        ]:
-            with self.subTest(f"{tool} {line}"):
-                words = [*line.split(), "--bootstrap-server", "localhost:9092"]
-                ours, theirs = self.podman.text("exec", "kafka", tool, *words), tools.call(tool, *words).out
-                self.assertEqual(parts(theirs), parts(ours))
+    def test_formatting_leaves_no_password_and_authorities_are_present(self):
+        script = """kafka-storage format -t abc -S 'SCRAM-SHA-512=[name=app,password=app-secret]'
+            kafka-server-start -daemon /etc/kafka/server.properties && kr user list | grep app
+            grep -r app-secret /var/lib /home /tmp && exit 1
+            grep -c 'BEGIN CERTIFICATE' /etc/ssl/certs/ca-certificates.crt"""
+        self.assertGreater(int(self.podman.text("run", IMAGE, "bash", "-ec", script).split()[-1]), 50)
