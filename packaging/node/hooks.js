@@ -19,13 +19,21 @@ function attach({ beforeAll, beforeEach }, options) {
   const cluster = new Cluster();
   // Concurrent tests are reset together, after the last one.
   let running = 0;
-  beforeAll(async () => void (await cluster.start(options)), HOOK_TIMEOUT_MS);
-  beforeEach(() => {
+  let startedAt = 0;
+  if (!options.fresh) beforeAll(async () => void (await cluster.start(options)), HOOK_TIMEOUT_MS);
+  beforeEach(async () => {
+    if (running++ > 0) {
+      if (options.fresh) throw new Error('concurrent tests cannot use the option fresh; call startKafka in each');
+      return;
+    }
+    // The previous cluster stays until now, for the hooks that disconnect its clients.
+    if (options.fresh) await cluster.stop().then(() => cluster.start(options));
     // Topics of a `beforeAll` hook stay for all tests.
-    if (running++ === 0) cluster.takeAdded();
-  });
+    cluster.takeAdded();
+    startedAt = Date.now();
+  }, HOOK_TIMEOUT_MS);
   const endTest = async (/** @type {boolean} */ hasFailed) => {
-    const printLog = () => cluster.log().then((log) => console.error(`Kafka log:\n${log}`), () => {});
+    const printLog = () => cluster.logSince(startedAt).then((log) => console.error(`Kafka log:\n${log}`), () => {});
     if (hasFailed) await printLog();
     running = Math.max(running - 1, 0);
     if (running > 0) return;

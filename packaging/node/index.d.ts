@@ -10,6 +10,8 @@ export interface Options {
   snapshot?: string;
   /** Topics to create, as `NAME[:PARTITIONS[:REPLICAS]]`. */
   topics?: string[];
+  /** True to give each test a new cluster, without the topics, groups and other data of earlier tests. */
+  fresh?: boolean;
   /** Other options of `kr dev fixture start`. */
   args?: string[];
 }
@@ -38,6 +40,8 @@ export interface Kafka {
   kafkaJsConfig(user?: string): KafkaJsConfig;
   /** Creates a topic with a new name, and returns the name. It is deleted after the test. */
   topic(partitions?: number, configs?: Record<string, string | number | boolean>): Promise<string>;
+  /** Creates an empty topic with this name. It replaces an existing one, and is deleted after the test. */
+  topic(name: string, partitions?: number, configs?: Record<string, string | number | boolean>): Promise<string>;
   /** Adds a rule with the options of `kr dev fault add`, and returns its id. The test fails if it never fires. */
   fault(options: string | string[]): Promise<string>;
   /** Runs `kr` on the cluster, and returns its output. A string is split at blanks. */

@@ -19,10 +19,10 @@ const { findProgram } = require('./program.js');
  * @property {Record<string, string>} kr_variables
  */
 
-// Number of lines of the cluster's log that a failed test shows.
+// Number of lines of the cluster's log that `log` returns.
 const LOG_LINES = 100;
 
-const OPTIONS = ['nodes', 'settings', 'secure', 'schemaRegistry', 'snapshot', 'topics', 'args'];
+const OPTIONS = ['nodes', 'settings', 'secure', 'schemaRegistry', 'snapshot', 'topics', 'fresh', 'args'];
 
 /** @implements {Kafka} */
 class Cluster {
@@ -48,7 +48,15 @@ class Cluster {
     this.#started = JSON.parse(line);
     // The cluster must not keep this process alive.
     for (const handle of [child, child.stdin, child.stdout, child.stderr]) /** @type {Socket} */ (handle).unref();
+    await this.#loadGroupCoordinators();
     return this;
+  }
+
+  /** KafkaJS logs an error if its first group has to wait for `__consumer_offsets`. Settings may rule that topic out. */
+  async #loadGroupCoordinators() {
+    for (const command of ['offset list --group=kr-kafka', 'group list']) {
+      await this.#run([...toWords(command), '--timeout=10s']).catch(() => {});
+    }
   }
 
   async stop() {
@@ -90,9 +98,11 @@ class Cluster {
     };
   }
 
-  /** @type {Kafka['topic']} */
-  async topic(partitions = 1, configs = {}) {
-    const name = `test-${randomUUID()}`;
+  /** @param {any[]} given An optional name, the number of partitions, and the configs. */
+  async topic(...given) {
+    const hasName = typeof given[0] === 'string' && !/^\d+$/.test(given[0]);
+    const [name, partitions = 1, configs = {}] = hasName ? given : [`test-${randomUUID()}`, ...given];
+    if (hasName) await this.#run(['dev', 'fixture', 'reset', `--topic=${name}`]);
     await this.#run(['topic', 'create', name, `--partitions=${partitions}`, ...pairs('--config-entry', configs)]);
     this.#added.add(`--topic=${name}`);
     return name;
@@ -116,6 +126,11 @@ class Cluster {
     return this.#run(['dev', 'logs', `--tail=${LOG_LINES}`]);
   }
 
+  /** Returns the log and the refused requests since a time. */
+  logSince(/** @type {number} */ millis) {
+    return this.#run(['dev', 'fixture', 'log', `--since-ms=${millis}`]);
+  }
+
   async reset() {
     const options = this.takeAdded();
     if (options.length > 0) await this.#run(['dev', 'fixture', 'reset', ...options]);
@@ -130,7 +145,7 @@ class Cluster {
 
   get #description() {
     if (this.#started) return this.#started;
-    throw new Error('the cluster has not started; use it inside a test or a hook such as beforeAll');
+    throw new Error('the cluster has not started; use it inside a test or a hook such as beforeEach');
   }
 
   get #krEnv() {
@@ -197,11 +212,12 @@ function pairs(option, values) {
 function toArguments(options) {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown) throw new TypeError(`unknown option ${unknown}; use ${OPTIONS.join(', ')}`);
-  const { nodes, secure, snapshot, schemaRegistry, settings = {}, topics = [], args = [] } = options;
+  const { nodes, secure, snapshot, schemaRegistry, fresh, settings = {}, topics = [], args = [] } = options;
   const given = Object.entries({ nodes, secure, snapshot }).filter(([, value]) => value !== undefined);
   return [
     ...given.map(([name, value]) => `--${name}=${value}`),
     ...(schemaRegistry ? ['--schema-registry'] : []),
+    ...(fresh ? ['--fresh'] : []),
     ...pairs('--set', settings),
     ...topics.map((topic) => `--topic=${topic}`),
     ...args,

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import subprocess
+import time
 import uuid
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
@@ -11,7 +12,7 @@ from typing import Any, Literal, TypedDict
 
 from .program import KrError, find_program
 
-# Number of lines of the cluster's log that a failed test shows.
+# Number of lines of the cluster's log that `log` returns.
 LOG_LINES = 100
 
 # Arguments of kafka-python, by the properties of librdkafka.
@@ -35,6 +36,8 @@ class Options(TypedDict, total=False):
     schema_registry: bool
     snapshot: str
     topics: Sequence[str]
+    #: True to give each test a new cluster.
+    fresh: bool
     args: Sequence[str]
 
 
@@ -46,6 +49,7 @@ class Kafka:
         self._topics: list[str] = []
         self._rules: list[str] = []
         self._may_have_faults = False
+        self._since_ms = time.time_ns() // 1_000_000
         self.bootstrap_servers: str = description["bootstrap_servers"]
         self.schema_registry_url: str | None = description["schema_registry_url"]
         #: Variables for an application under test, such as `KAFKA_BOOTSTRAP_SERVERS`.
@@ -72,9 +76,14 @@ class Kafka:
             raise KrError("the cluster has no schema registry; start it with schema_registry=True")
         return dict(self._client_properties(user)["schema_registry"])
 
-    def topic(self, partitions: int = 1, configs: Mapping[str, object] | None = None) -> str:
-        """Creates a topic with a new name, and returns the name."""
-        name = f"test-{uuid.uuid4()}"
+    def topic(self, partitions: int = 1, configs: Mapping[str, object] | None = None, *, name: str | None = None) -> str:
+        """Creates an empty topic, and returns its name. With `name`, it replaces an existing topic; otherwise the name is new."""
+        if isinstance(partitions, str) and not partitions.isdigit():
+            raise TypeError(f"the first argument is the number of partitions; use topic(name={partitions!r})")
+        if name is None:
+            name = f"test-{uuid.uuid4()}"
+        else:
+            self._reset([f"--topic={name}"])
         self._run("topic", "create", name, f"--partitions={partitions}", *pairs("--config-entry", configs or {}))
         self._topics.append(name)
         return name
@@ -94,6 +103,10 @@ class Kafka:
     def log(self) -> str:
         """Returns the end of the cluster's log."""
         return self._run("dev", "logs", f"--tail={LOG_LINES}")
+
+    def log_of_test(self) -> str:
+        """Returns the log and the refused requests since this object was created."""
+        return self._run("dev", "fixture", "log", f"--since-ms={self._since_ms}")
 
     def for_test(self) -> "Kafka":
         """Returns the same cluster without remembered topics and faults."""
@@ -140,6 +153,7 @@ def arguments(options: Options) -> list[str]:
     return [
         *(f"--{name}={value}" for name, value in options.items() if name in ("nodes", "secure", "snapshot")),
         *(["--schema-registry"] if options.get("schema_registry") else []),
+        *(["--fresh"] if options.get("fresh") else []),
         *pairs("--set", options.get("settings", {})),
         *(f"--topic={topic}" for topic in options.get("topics", [])),
         *options.get("args", []),

@@ -32,7 +32,7 @@ def kafka_session(kafka_options: Options) -> Iterator[Kafka]:
 
 @pytest.fixture
 def kafka(request: pytest.FixtureRequest, kafka_options: Options) -> Iterator[Kafka]:
-    """A Kafka cluster. The topics and faults that the test adds are removed after it."""
+    """A Kafka cluster. The topics of `topic` and the faults are removed after the test."""
     options: dict[str, Any] = {}
     # The marker that is closest to the test comes first.
     for marker in request.node.iter_markers("kafka"):
@@ -40,7 +40,7 @@ def kafka(request: pytest.FixtureRequest, kafka_options: Options) -> Iterator[Ka
             raise TypeError("the marker kafka takes only named options, such as nodes=1")
         options = {**marker.kwargs, **options}
     with contextlib.ExitStack() as stack:
-        if options:
+        if options or kafka_options.get("fresh"):
             cluster = stack.enter_context(start(cast(Options, kafka_options | options)))
         else:
             cluster = request.getfixturevalue("kafka_session").for_test()
@@ -65,4 +65,4 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
                 report.outcome, report.longrepr = "failed", str(error)
     if report.failed:
         with contextlib.suppress(KrError):
-            report.sections.append(("Kafka log", cluster.log()))
+            report.sections.append(("Kafka log", cluster.log_of_test()))

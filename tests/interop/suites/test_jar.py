@@ -1,6 +1,7 @@
 """The jar with JUnit and Spring Boot, installed in an empty project."""
 
 import re
+import socket
 import statistics
 
 from project import FIXTURES, Project, ProjectTest, packages, section
@@ -12,16 +13,40 @@ PASSED = "Tests run: {}, Failures: 0, Errors: 0, Skipped: 0\n"
 class Jar(ProjectTest):
     @classmethod
     def setUpClass(cls):
-        cls.project = Project(cls.addClassCleanup, "jar")
         [cls.jar] = packages("jar").glob("*.jar")
-        pom = (FIXTURES / "java" / "pom.xml").read_text().replace("SPRING_BOOT", SPRING_BOOT)
-        cls.project.write({"pom.xml": pom.replace("KR_KAFKA", cls.jar.stem.removeprefix("kr-kafka-"))})
-        cls.project.write({f"src/test/java/shop/{path.name}": path.read_text() for path in FIXTURES.glob("java/*.java")})
-        cls.project.write(section("Spring")[0])
+        # Linux gives a bound port to no other program, but lets a broker listen on it.
+        cls.reserved = cls.enterClassContext(socket.socket())
+        cls.reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        cls.reserved.bind(("127.0.0.1", 0))
+        cls.project = cls.with_spring_boot(SPRING_BOOT["boot"], "*")
         cls.project.type(section("JUnit")[1][0])
 
+    @classmethod
+    def with_spring_boot(cls, version, tests):
+        project = Project(cls.addClassCleanup, "jar")
+        project.env["SHOP_PORT"] = str(cls.reserved.getsockname()[1])
+        pom = (FIXTURES / "java" / "pom.xml").read_text().replace("SPRING_BOOT", version)
+        if version < "4":
+            # Older releases have no starters for Kafka.
+            library = "</artifactId></dependency><dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka"
+            pom = re.sub("starter-kafka(-test)?", rf"starter\1{library}\1", pom)
+        project.write({"pom.xml": pom.replace("KR_KAFKA", cls.jar.stem.removeprefix("kr-kafka-"))})
+        project.write({f"src/test/java/shop/{path.name}": path.read_text() for path in FIXTURES.glob(f"java/{tests}.java")})
+        project.write(section("Spring")[0])
+        return project
+
+    def test_oldest_spring_boot_works_without_a_writable_home(self):
+        project = self.with_spring_boot(SPRING_BOOT["oldest"], "[EW]*Test")
+        del project.env["KR_DATA_DIR"]
+        project.env |= {"XDG_CACHE_HOME": "/dev/null/cache", "XDG_DATA_HOME": "/dev/null/data", "TMPDIR": str(project.home)}
+        self.assert_all_in(project.type("mvn -B test"), PASSED.format(6))
+
+    def test_older_spring_boot_is_told_the_minimum(self):
+        output = self.with_spring_boot(SPRING_BOOT["unsupported"], "WithoutContextTest").type("mvn -B test", fails=True)
+        self.assert_all_in(output, "Tests run: 2, Failures: 0, Errors: 2", "needs Spring Boot 3.0")
+
     def test_features_and_spring_work_in_parallel_forks(self):
-        self.assert_all_in(self.project.type("mvn -B test -DforkCount=2"), PASSED.format(13))
+        self.assert_all_in(self.project.type("mvn -B test -DforkCount=2"), PASSED.format(18))
 
     def test_failures_show_the_log_and_unused_rules_fail(self):
         output = self.project.type("mvn -B test -Dtest='Failing*'", fails=True)

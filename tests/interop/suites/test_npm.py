@@ -27,12 +27,13 @@ class Npm(ProjectTest):
 
     def test_example_of_the_manual_passes(self):
         self.assertRegex(self.example, r"Tests: +1 passed")
+        self.assertNotIn("ERROR", self.example)
 
     def test_features_work_in_parallel_workers(self):
         for runner, suffix in RUNNERS.items():
             with self.subTest(runner):
                 output = self.project.type(f"{runner} --maxWorkers 2 features.{suffix} orders.{suffix}")
-                self.assertRegex(output, r"Tests:? +10 passed")
+                self.assertRegex(output, r"Tests:? +12 passed")
                 self.assertNotIn("failed to exit", output)
 
     def test_failures_show_the_log_and_unused_rules_fail(self):
@@ -40,7 +41,7 @@ class Npm(ProjectTest):
             with self.subTest(runner):
                 output = self.project.type(f"{runner} failing.{suffix} -t bad", fails=True)
                 self.assertRegex(output, r"Tests:? +2 failed")
-                self.assertEqual(2, len(re.findall(r"Kafka log:\n +node|Kafka log:\nnode|Kafka log:\n *super", output)), output)
+                self.assertEqual(2, len(re.findall("no request was refused during the test", output)), output)
                 self.assertIn("rule 1 never fired", output)
 
     def test_example_uses_the_cluster_of_a_run(self):

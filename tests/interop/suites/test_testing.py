@@ -49,7 +49,9 @@ class Examples(unittest.TestCase):
 
     def test_junit(self):
         commands = self.open("JUnit", "jar")
-        self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", self.project.type(*commands))
+        output = self.project.type(*commands)
+        self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", output)
+        self.assertNotIn("SLF4J:", output)
         suite = self.as_suite(commands, "src/test/java/OrdersTest.java", r"    @Test.*\n    }\n", "IsDelivered")
         self.assertIn(f"Tests run: {SUITE}, Failures: 0, Errors: 0, Skipped: 0", suite)
 

@@ -24,7 +24,7 @@ class Wheel(ProjectTest):
         self.assertIn("1 passed", self.example)
 
     def test_features_work_in_parallel_workers(self):
-        self.assertIn("12 passed", self.project.type("pytest -n 2 test_features.py"))
+        self.assertIn("15 passed", self.project.type("pytest -n 2 test_features.py"))
 
     def test_next_test_gets_a_clean_cluster(self):
         self.assertIn("2 passed", self.project.type("pytest test_features.py -k other_tests"))
@@ -33,7 +33,9 @@ class Wheel(ProjectTest):
         output = self.project.type("pytest failing.py -k 'not endless'", fails=True)
         self.assertRegex(output, r"3 failed, 1 deselected in")
         self.assertEqual(3, output.count(" Kafka log "))
-        self.assert_all_in(output, "rule 1 never fired", "rule 2 never fired", "this broker is unfenced")
+        self.assert_all_in(output, "rule 1 never fired", "rule 2 never fired")
+        self.assertEqual(1, output.count("INVALID_RECORD for prices-0"), output)
+        self.assertNotIn("this broker is unfenced", output)
 
     def test_example_uses_the_cluster_of_a_run_with_chaos(self):
         output = self.project.type("kr dev run --chaos -- pytest -n 2 test_orders.py")

@@ -21,7 +21,7 @@ OLDEST: str = _TABLES["upgrade"]["oldest"]
 TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
 STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
-SPRING_BOOT: str = _TABLES["spring"]["boot"]
+SPRING_BOOT: dict[str, str] = _TABLES["spring"]
 
 if __name__ == "__main__":
     print(*sorted({*TOOLS, *BROKERS, *([] if SHORT else [OLDEST])}))

@@ -59,6 +59,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev fault remove", "cli/tests/dev"),
     ("dev fault wait", "cli/tests/dev"),
     ("dev fill-disk", "cli/tests/dev"),
+    ("dev fixture log", "cli/tests/dev/fixture.rs"),
     ("dev fixture reset", "cli/tests/dev/fixture.rs"),
     ("dev fixture start", "cli/tests/dev/fixture.rs"),
     ("dev heal", "cli/tests/dev"),

@@ -17,7 +17,7 @@ import java.util.UUID;
 
 /** A running Kafka cluster. It ends when it is closed, or when this JVM dies. */
 public final class KrCluster implements AutoCloseable {
-    /** Number of lines of the cluster's log that a failed test shows. */
+    /** Number of lines of the cluster's log that {@link #log} returns. */
     private static final int LOG_LINES = 100;
     private static final String ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 
@@ -26,6 +26,7 @@ public final class KrCluster implements AutoCloseable {
     /** Options of {@code kr dev fixture reset} that remove what tests have added. */
     private final Set<String> added = new LinkedHashSet<>();
     private int runningTests;
+    private long testStartMillis = System.currentTimeMillis();
 
     private KrCluster(Process process, Json description) {
         this.process = process;
@@ -82,7 +83,21 @@ public final class KrCluster implements AutoCloseable {
 
     /** Like {@link #topic()}, with configs such as {@code cleanup.policy=compact}. */
     public String topic(int partitions, String... configs) {
-        String name = "test-" + UUID.randomUUID();
+        return createTopic("test-" + UUID.randomUUID(), partitions, configs);
+    }
+
+    /** Creates an empty topic with this name and one partition. It replaces an existing one, and is deleted after the test. */
+    public String topic(String name) {
+        return topic(name, 1);
+    }
+
+    /** Like {@link #topic(String)}, with configs such as {@code cleanup.policy=compact}. */
+    public String topic(String name, int partitions, String... configs) {
+        run(words("dev fixture reset", "--topic=" + name), "");
+        return createTopic(name, partitions, configs);
+    }
+
+    private String createTopic(String name, int partitions, String... configs) {
         List<String> words = words("topic create", name, "--partitions=" + partitions);
         Arrays.stream(configs).forEach(config -> words.add("--config-entry=" + config));
         run(words, "");
@@ -120,6 +135,7 @@ public final class KrCluster implements AutoCloseable {
     public synchronized void beginTest() {
         if (runningTests++ == 0) {
             added.clear();
+            testStartMillis = System.currentTimeMillis();
         }
     }
 
@@ -140,7 +156,7 @@ public final class KrCluster implements AutoCloseable {
             needsLog = hasFailed;
         } finally {
             if (needsLog && process.isAlive()) {
-                System.err.print("Kafka log:\n" + log());
+                System.err.print("Kafka log:\n" + run(words("dev fixture log --since-ms=" + testStartMillis), ""));
             }
         }
     }

@@ -72,14 +72,19 @@ final class KrExtension implements BeforeEachCallback, AfterEachCallback, AfterA
 
     /** Returns the cluster of the nearest method or class with the annotation, and starts it on the first call. */
     private static synchronized KrCluster cluster(ExtensionContext context) {
-        Optional<KrKafka> annotation = AnnotationSupport.findAnnotation(context.getElement(), KrKafka.class);
-        if (annotation.isEmpty()) {
-            return cluster(context.getParent().orElseThrow());
+        ExtensionContext owner = context;
+        while (!AnnotationSupport.isAnnotated(owner.getElement(), KrKafka.class)) {
+            owner = owner.getParent().orElseThrow();
         }
-        if (store(context).get(STARTED) == null) {
-            store(context).put(STARTED, new Entry(KrCluster.start(options(annotation.get()))));
+        KrKafka annotation = AnnotationSupport.findAnnotation(owner.getElement(), KrKafka.class).orElseThrow();
+        if (annotation.fresh() && context.getTestMethod().isEmpty()) {
+            throw new KrException("with fresh = true, only tests and their @BeforeEach and @AfterEach methods get a cluster");
         }
-        return store(context).get(STARTED, Entry.class).cluster;
+        Store store = store(annotation.fresh() ? context : owner);
+        if (store.get(STARTED) == null) {
+            store.put(STARTED, new Entry(KrCluster.start(options(annotation))));
+        }
+        return store.get(STARTED, Entry.class).cluster;
     }
 
     /** Returns the store of this context alone, without the values of its parents. */
@@ -97,6 +102,9 @@ final class KrExtension implements BeforeEachCallback, AfterEachCallback, AfterA
         }
         if (!annotation.snapshot().isEmpty()) {
             options.add("--snapshot=" + annotation.snapshot());
+        }
+        if (annotation.fresh()) {
+            options.add("--fresh");
         }
         if (annotation.schemaRegistry()) {
             options.add("--schema-registry");

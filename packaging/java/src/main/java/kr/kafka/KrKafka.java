@@ -33,6 +33,9 @@ public @interface KrKafka {
     /** Topics to create, as {@code NAME[:PARTITIONS[:REPLICAS]]}. */
     String[] topics() default {};
 
+    /** True to give each test a new cluster, without the topics, groups and other data of earlier tests. */
+    boolean fresh() default false;
+
     /** Other options of {@code kr dev fixture start}. */
     String[] args() default {};
 }

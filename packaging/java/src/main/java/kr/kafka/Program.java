@@ -25,6 +25,8 @@ final class Program {
     private static final Map<String, String> NAMES =
         Map.of("amd64", "x86_64", "arm64", "aarch64", "Linux", "linux", "Mac OS X", "macos");
 
+    private static Path unpacked;
+
     private Program() {}
 
     static ProcessBuilder command(List<String> words) throws IOException {
@@ -71,17 +73,32 @@ final class Program {
         return task;
     }
 
-    /** Copies the program from the jar to the user's cache, unless it is there. */
+    /** Copies the program from the jar to the user's cache. Without a usable cache, this JVM gets a temporary copy. */
     private static synchronized Path unpack() throws IOException {
+        if (unpacked != null && Files.exists(unpacked)) {
+            return unpacked;
+        }
         String resources = "programs/" + name("os.arch") + "-" + name("os.name");
+        // The home of a user without an account is "?".
         Path cache = variable("XDG_CACHE_HOME").map(Path::of).orElse(Path.of(System.getProperty("user.home"), ".cache"));
-        Path directory;
         try (InputStream digest = Program.class.getResourceAsStream(resources + "/sha256")) {
             if (digest == null) {
                 throw new KrException("this jar has no " + resources + "; install kr, and set KR_BIN to its path");
             }
-            directory = cache.resolve("kr-kafka").resolve(new String(digest.readAllBytes(), UTF_8));
+            Path directory = cache.resolve("kr-kafka").resolve(new String(digest.readAllBytes(), UTF_8));
+            unpacked = cache.startsWith("?") ? null : unpackTo(directory, resources);
+        } catch (IOException unwritable) {
+            unpacked = null;
         }
+        if (unpacked == null || !Files.isExecutable(unpacked)) {
+            Path directory = Files.createTempDirectory("kr-kafka-");
+            List.of("", "lock", "kr").forEach(name -> directory.resolve(name).toFile().deleteOnExit());
+            unpacked = unpackTo(directory, resources);
+        }
+        return unpacked;
+    }
+
+    private static Path unpackTo(Path directory, String resources) throws IOException {
         Path program = directory.resolve("kr");
         if (Files.exists(program)) {
             return program;

@@ -2,7 +2,6 @@ package kr.kafka.spring;
 
 import kr.kafka.KrCluster;
 import org.springframework.test.context.TestContext;
-import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.TestExecutionListener;
 
 /** Removes the topics and faults that a test has added to the cluster of {@link KrEmbeddedKafka}. */
@@ -11,7 +10,7 @@ final class KrTestListener implements TestExecutionListener {
 
     @Override
     public void beforeTestMethod(TestContext test) {
-        if (TestContextAnnotationUtils.hasAnnotation(test.getTestClass(), KrEmbeddedKafka.class)) {
+        if (EmbeddedCluster.annotationOf(test.getTestClass()) != null) {
             KrCluster cluster = test.getApplicationContext().getBean(KrContextCustomizer.CLUSTER_BEAN, KrCluster.class);
             cluster.beginTest();
             test.setAttribute(CLUSTER, cluster);
