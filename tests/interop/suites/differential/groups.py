@@ -131,6 +131,18 @@ def classic_group(s):
         s.perform(3, *steps)
 
 
+def abandoned_classic_group(s):
+    """The last member leaves while another one has got its id, but has not joined with it."""
+    group = ClassicGroup(s)
+    protocols = [{"Name": "range", "Metadata": subscription(group.log.name)}]
+    join = {"GroupId": group.id, "SessionTimeoutMs": LONG_MS, "RebalanceTimeoutMs": LONG_MS, "ProtocolType": "consumer"}
+    ids = [s.send("JoinGroup", join | {"Protocols": protocols}, versions=[version]).get("MemberId", "") for version in (3, 5)]
+    for member in s.one_of(ids, ids[::-1]):
+        s.send("LeaveGroup", {"GroupId": group.id, "MemberId": member, "Members": [{"MemberId": member}]})
+        s.send("OffsetCommit", {"GroupId": group.id, "Topics": group.log.items(lambda at: {"PartitionIndex": at})})
+        s.send("DescribeGroups", {"Groups": [group.id]})
+
+
 class HeartbeatGroup(Group):
     """A group whose members only send heartbeats. `joining` returns the fields with which a member joins, and `owned` those
     that it reports after a response."""
@@ -176,6 +188,13 @@ def consumer_group(s):
     group = HeartbeatGroup(s, "ConsumerGroupHeartbeat", joining, lambda response: response["Assignment"] or {})
     describe = lambda: group.describe("ConsumerGroupDescribe")
     s.perform(30, *[group.heartbeat] * 8, group.leave, describe, describe, group.commit, *group.common())
+
+
+def streams_founder_with_endpoint(s):
+    topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [s.create_topic("topic")]}]}
+    member = {"GroupId": s.name("group"), "MemberId": "founder", "RebalanceTimeoutMs": LONG_MS, "ProcessId": "p", "Topology": topology}
+    tasks = {"ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []}
+    s.send("StreamsGroupHeartbeat", member | tasks | {"UserEndpoint": {"Host": "application.invalid", "Port": 1}})
 
 
 def streams_group(s):

@@ -156,3 +156,15 @@ def controllers(s):
         s.perform(10, register, unregister, describe, envelope, envelope)
     finally:
         s.on_each("UnregisterController", 0, {"ControllerId": 77})
+
+
+def standby_controller(s):
+    """Changes that are sent to a controller which is not the active one."""
+    standby, names = Target("controller", "standby"), [s.create_topic("topic"), s.unknown]
+    update = {"timeoutMs": 30_000, "FeatureUpdates": [{"Feature": "group.version", "MaxVersionLevel": 1}]}
+    election = _TIMEOUT | {"TopicPartitions": [{"Topic": names[0], "Partitions": [0]}]}
+    for version in range(3):
+        s.send("UpdateFeatures", update, to=standby, versions=[version])
+        s.send("ElectLeaders", election, to=standby, versions=[version])
+    for name in names:
+        s.send("DeleteTopics", _TIMEOUT | {"TopicNames": [name], "Topics": [{"Name": name}]}, to=standby)

@@ -16,8 +16,10 @@ _OF_SECURITY = [security.acls, security.scram_users, security.delegation_tokens,
 _OF_NODES = [nodes.registered_brokers, nodes.quorum, nodes.controllers, shares.share_state]
 _OPEN = [*_OF_CLIENTS, *_OF_SECURITY, *_OF_NODES, administration.broker_configs, administration.quotas]
 _OPEN += [administration.configs, records.transactions, administration.topics]
+_OPEN += [groups.abandoned_classic_group, records.fetches_at_the_size_limit]
 _SECURED = [*_OF_SECURITY, administration.topics, administration.cluster, groups.offsets_without_members]
 _REPLICATED = [records.records_of_other_leaders, *_OF_CLIENTS, administration.topics, records.records_of_other_leaders]
+_REPLICATED += [nodes.standby_controller]
 
 
 class Plan:
@@ -33,7 +35,9 @@ class Plan:
         with Clusters(self._schemas) as clusters:
             self._run(clusters, _OPEN, 0.65)
             self._run_one(clusters, records.removed_versions)
+            self._run_one(clusters, records.rare_logs)
             self._send_missing_versions(clusters)
+            self._run_one(clusters, groups.streams_founder_with_endpoint)
             self._run_one(clusters, administration.internal_topics_deleted)
 
     def secured_node(self):

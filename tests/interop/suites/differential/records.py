@@ -101,6 +101,30 @@ def plain_records(s):
     s.perform(30, *[log.produce] * 5, *log.readers(), log.fetch_in_session, log.delete_records, log.log_dirs)
 
 
+def fetches_at_the_size_limit(s):
+    """Only the first partition with records may exceed the limit, so the order of the partitions in a session matters."""
+    log = Log(s, s.create_topic("topic", 3), 3)
+    for index in log.indexes:
+        topic = s.topic(log.name) | {"PartitionData": [{"Index": index, "Records": log.batch()}]}
+        s.send("Produce", {"Acks": -1, "TimeoutMs": 30_000, "TopicData": [topic]}, versions=range(3, 100))
+    partitions = [{"Partition": at, "PartitionMaxBytes": 1} for at in s.rng.sample(log.indexes, 3)]
+    request = {"Topics": [s.topic(log.name) | {"Partitions": partitions}]}
+    for epoch in range(5):
+        response = s.need(s.send("Fetch", request | {"SessionEpoch": epoch}, to=Target("broker"), versions=range(13, 100)))
+        request = {"SessionId": response["SessionId"]}
+
+
+def rare_logs(s):
+    """Known differences that random requests reach too rarely."""
+    log = Log(s, s.create_topic("topic", 1, {"compression.type": "gzip"}), 1)
+    one = lambda partition, field="Partitions": log.items(lambda _: partition, field)
+    for batch in (log.batch(timestamp=RECORD_TIME + 50, values=(b"",), attributes=0, epoch=1), log.batch()):
+        s.send("Produce", {"Acks": -1, "TimeoutMs": 30_000, "TopicData": one({"Records": batch}, "PartitionData")}, versions=[12])
+    s.send("Fetch", {"Topics": one({"PartitionMaxBytes": 1 << 20})}, to=Target("broker"))
+    s.send("DeleteRecords", {"Topics": one({"Offset": 1}), "TimeoutMs": 30_000})
+    s.send("ListOffsets", {"ReplicaId": -1, "Topics": one({"Timestamp": -3})}, versions=[7], note="after deletion")
+
+
 def removed_versions(s):
     """Brokers advertise these versions of Produce for old clients of librdkafka, but do not serve them."""
     log = Log(s, s.create_topic("topic"), 2)

@@ -79,7 +79,18 @@ class Results:
     # Scenarios that have sent requests, by listener and API.
     senders: dict = dataclasses.field(default_factory=functools.partial(collections.defaultdict, set))
     differences: list = dataclasses.field(default_factory=list)
+    # The history of each scenario, as in a difference.
+    histories: list = dataclasses.field(default_factory=list)
     mutated: int = 0
+
+    def add(self, other):
+        """Adds the outcome of another seed."""
+        self.sent += other.sent
+        self.differences += other.differences
+        self.histories += other.histories
+        self.mutated += other.mutated
+        for api, codes in other.codes.items():
+            self.codes[api] |= codes
 
 
 class Scenario:
@@ -89,7 +100,7 @@ class Scenario:
         self.prefix, self.rng = f"s{number}-", random.Random(f"{seed} {number}")
         self.sides, self._schemas, self._served, self._results = sides, schemas, served, results
         self.unknown, self.invalid = f"{self.prefix}unknown", f"{self.prefix}not valid!"
-        self.nodes = sides[0].nodes
+        self.nodes, self._seed = sides[0].nodes, seed
         self._names, self._history, self._waiting = [self.unknown], [], []
         self._topics, self._count, self._ends = {}, 0, False
         # True to use the versions that were sent least. Otherwise the requests do not depend on earlier scenarios.
@@ -97,7 +108,8 @@ class Scenario:
 
     def run(self, function):
         """Runs a scenario, and removes the topics that it leaves behind."""
-        self._history.append(f"scenario {self.prefix}{function.__name__}")
+        self._history.append(f"seed {self._seed}, scenario {self.prefix}{function.__name__}")
+        self._results.histories.append(self._history)
         for side in self.sides:
             side.forget_counts()
         try:
@@ -277,6 +289,11 @@ class Scenario:
                 self._end_if_placed_at_random()
         if _CHANGES_METADATA.fullmatch(api):
             self._settle_metadata(request, [error_codes(response) or {0} for response in responses])
+        if api == "LeaveGroup":
+            # If a member id was handed out but not used, a timer of 0 ms ends the rebalance after the last member has left.
+            is_settled = lambda answer: all(each["Members"] or each["GroupState"] != "PreparingRebalance" for each in answer["Groups"])
+            for side in self.sides:
+                side.repeat("DescribeGroups", 5, {"Groups": [fields["GroupId"]]}, is_settled)
         if api in ("EndTxn", "InitProducerId") and fields["TransactionalId"]:
             is_done = lambda answer: not answer["TransactionStates"][0]["TransactionState"].startswith("Prepare")
             for side in self.sides:
@@ -333,6 +350,8 @@ def _has_diverged(request, responses, found):
     if any(path in ("SessionId", "Connection") or (path.endswith("ErrorCode") and 0 in codes) for path, *codes in found):
         return True
     if request.api.startswith("Share") or request.api == "ConsumerGroupHeartbeat":
+        return True
+    if request.api == "StreamsGroupHeartbeat" and responses[0]["MemberEpoch"] != request.fields.get("MemberEpoch"):
         return True
     return any(map(succeeded, responses)) and (bool(request.mutation) or not all(map(succeeded, responses)))
 
