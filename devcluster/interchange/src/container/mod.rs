@@ -92,6 +92,8 @@ impl Container {
             file.entries().for_each(|(key, value)| of_files.set(key, value, None));
         }
         let of_options = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
+        // Bitnami's image generates this file from the variables, unless one is mounted.
+        let of_options = of_options.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
         let jaas_file =
             of_options.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"));
 

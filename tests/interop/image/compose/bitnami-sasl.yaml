@@ -20,6 +20,7 @@ services:
       KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL: PLAIN
       KAFKA_CLIENT_USERS: other,app
       KAFKA_CLIENT_PASSWORDS: other-secret,app-secret
+      KAFKA_OPTS: -Djava.security.auth.login.config=/opt/bitnami/kafka/config/kafka_jaas.conf
       KAFKA_TLS_TYPE: PEM
     healthcheck:
       test: /opt/bitnami/kafka/bin/kafka-topics.sh --bootstrap-server kafka:9094 --list && ls /bitnami/kafka/data/clusters
