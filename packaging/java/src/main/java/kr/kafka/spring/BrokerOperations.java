@@ -69,8 +69,11 @@ class BrokerOperations {
         addTopicsWithResults(added).forEach((name, error) -> {
             // Spring's broker reports these two as wrong arguments.
             Throwable cause = error == null ? null : error.getCause();
-            if (cause instanceof TopicExistsException || cause instanceof InvalidReplicationFactorException) {
-                throw new IllegalArgumentException(cause.getMessage(), cause);
+            if (cause instanceof TopicExistsException) {
+                throw new IllegalArgumentException("topic " + name + " already exists", cause);
+            }
+            if (cause instanceof InvalidReplicationFactorException) {
+                throw new IllegalArgumentException("invalid replication factor: " + cause.getMessage(), cause);
             }
             requireCreated(name, error);
         });
