@@ -105,10 +105,10 @@ fn lag_of_a_thousand_groups_takes_two_round_trips() {
     drop(state);
     let ran = kr_on(&cluster, &["group", "lag", "--all-groups", "-o", "name"]);
     assert_eq!((ran.code, ran.stdout.lines().count()), (0, 1000), "{}", ran.stderr);
-    // There are two requests for offsets with 500 groups each, then one request per broker for end offsets.
+    // There are two requests for offsets with 500 groups each, then each broker is asked for its log ends and starts.
     assert_eq!(cluster.count(9), 2);
     for node in 1..=3 {
-        let ends = cluster.requests().iter().filter(|(asked, key, _)| (*asked, *key) == (node, 2)).count();
-        assert!(ends <= 1, "broker {node} received {ends} requests for end offsets");
+        let asked = cluster.requests().iter().filter(|(asked, key, _)| (*asked, *key) == (node, 2)).count();
+        assert!(asked <= 2, "broker {node} received {asked} requests for offsets");
     }
 }

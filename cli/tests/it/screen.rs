@@ -114,6 +114,10 @@ impl Screen {
                 Ok(None) => panic!("the poller ended"),
                 Err(_) => {}
             }
+            // On a slow machine, messages arrive faster than the condition can draw the screen.
+            while let Some(msg) = self.messages.try_recv() {
+                self.update(msg);
+            }
         }
         eprintln!("{what}: {} ms", began.elapsed().as_millis());
         began.elapsed()

@@ -42,7 +42,8 @@ class ClusterTests:
 
     def test_pulse(self):
         explained = self.kr("explain", 1, "-o", "name", check=False)
-        self.assertIn((explained.returncode, explained.stdout), [(0, b""), (3, b"disk-full\n")], explained.stderr)
+        causes = explained.stdout.split()
+        self.assertEqual((3 if causes else 0, []), (explained.returncode, without_full_disk(causes)), explained.stderr)
         pulse = self.item("pulse")
         self.assertEqual(set(self.nodes), {row["id"] for row in pulse["brokers"]})
         self.assertEqual(len(self.items("partition", "list", "--internal")), pulse["partitions"])

@@ -61,7 +61,7 @@ fn failed_node_is_one_cause_that_names_the_state_of_its_process() {
         (Process::Down, "down"),
         (Process::Frozen, "frozen"),
         (Process::Running, "cut off from the controller"),
-        (Process::NoRoute, "down or cut off"),
+        (Process::NoRoute, "down, frozen or cut off"),
     ] {
         let mut facts = healthy();
         fence(&mut facts, 3, process);
