@@ -14,6 +14,9 @@ const MAX_BYTES: usize = 4 << 30;
 /// Memory of a node besides its data and name.
 const NODE_BYTES: usize = size_of::<Node>() + 64;
 
+/// ACL index of a place in the list of nodes that is free.
+const REMOVED: u32 = u32::MAX;
+
 /// One entry of a node's access control list.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Acl {
@@ -108,6 +111,10 @@ pub struct Tree {
     acl_ids: BTreeMap<Vec<Acl>, u32>,
     bytes: usize,
     unreadable: BTreeSet<String>,
+    /// Path of the node that was created last. The next one is usually close to it.
+    last_path: String,
+    /// That node and some of its ancestors, each with the length of its path.
+    last_nodes: Vec<(usize, u32)>,
 }
 
 impl Default for Tree {
@@ -119,8 +126,10 @@ impl Default for Tree {
             acl_ids: BTreeMap::new(),
             bytes: 0,
             unreadable: BTreeSet::new(),
+            last_path: String::new(),
+            last_nodes: Vec::new(),
         };
-        let acl = tree.intern(Acl::open());
+        let acl = tree.intern(&Acl::open());
         tree.nodes.push(Node { data: None, stat: Stat::default(), acl, children: BTreeMap::new() });
         tree
     }
@@ -165,14 +174,47 @@ impl Tree {
 
     /// All nodes with their paths, parents before children, siblings ascending by name.
     pub fn walk(&self) -> impl Iterator<Item = (String, &Node)> {
-        let mut stack = vec![(String::from("/"), 0_u32)];
-        std::iter::from_fn(move || {
-            let (path, index) = stack.pop()?;
-            let node = &self.nodes[index as usize];
-            let base = if path == "/" { "" } else { path.as_str() };
-            stack.extend(node.children.iter().rev().map(|(name, index)| (format!("{base}/{name}"), *index)));
-            Some((path, node))
-        })
+        self.select(|_| true)
+    }
+
+    /// Like [`Tree::walk`], for the nodes with a property. It ends after the last one, so it is fast if there is none.
+    pub fn select<'a>(
+        &'a self,
+        is_wanted: impl Fn(&Node) -> bool + 'a,
+    ) -> impl Iterator<Item = (String, &'a Node)> {
+        let count = self.nodes().filter(|node| is_wanted(node)).count();
+        // Paths are expensive, so only the wanted nodes get one.
+        let mut open = vec![("", self.nodes[0].children.iter())];
+        let root = is_wanted(&self.nodes[0]).then(|| ("/".to_owned(), &self.nodes[0]));
+        let others = std::iter::from_fn(move || {
+            loop {
+                let Some((name, index)) = open.last_mut()?.1.next() else {
+                    open.pop();
+                    continue;
+                };
+                let node = &self.nodes[*index as usize];
+                open.push((name, node.children.iter()));
+                if is_wanted(node) {
+                    return Some((open[1..].iter().flat_map(|(name, _)| ["/", name]).collect(), node));
+                }
+            }
+        });
+        root.into_iter().chain(others).take(count)
+    }
+
+    /// All nodes in no particular order.
+    pub fn nodes(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.acl != REMOVED)
+    }
+
+    /// Children of a node of this tree with their names, ascending.
+    pub fn children_of<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (&'a str, &'a Node)> {
+        node.children.iter().map(|(name, index)| (&**name, &self.nodes[*index as usize]))
+    }
+
+    /// The child with this name of a node of this tree.
+    pub fn child(&self, node: &Node, name: &str) -> Option<&Node> {
+        Some(&self.nodes[*node.children.get(name)? as usize])
     }
 
     /// The part of the tree below a chroot, as a tree of its own; `None` when there is no such node.
@@ -220,11 +262,13 @@ impl Tree {
         &mut self,
         path: &str,
         data: Option<Box<[u8]>>,
-        acl: Vec<Acl>,
+        acl: impl AsRef<[Acl]>,
         stat: Stat,
     ) -> Result<(), TreeError> {
         let (parent, name) = split(path)?;
-        let parent = self.find(parent).ok_or(TreeError::NoParent)?;
+        while self.last_nodes.pop_if(|(length, _)| &self.last_path[..*length] != parent).is_some() {}
+        let known = self.last_nodes.last().map(|(_, index)| *index);
+        let parent = known.or_else(|| self.find(parent)).ok_or(TreeError::NoParent)?;
         if self.nodes[parent as usize].children.contains_key(name) {
             return Err(TreeError::Exists);
         }
@@ -232,7 +276,7 @@ impl Tree {
         if self.bytes + size > MAX_BYTES {
             return Err(TreeError::Full);
         }
-        let acl = self.intern(acl);
+        let acl = self.intern(acl.as_ref());
         let node = Node { data, stat, acl, children: BTreeMap::new() };
         let index = match self.free.pop() {
             Some(index) => {
@@ -247,6 +291,8 @@ impl Tree {
         };
         self.nodes[parent as usize].children.insert(name.into(), index);
         self.bytes += size;
+        path.clone_into(&mut self.last_path);
+        self.last_nodes.push((path.len(), index));
         Ok(())
     }
 
@@ -268,12 +314,14 @@ impl Tree {
         let Ok((parent, name)) = split(path) else { return };
         let Some(parent) = self.find(parent) else { return };
         let Some(index) = self.nodes[parent as usize].children.remove(name) else { return };
+        self.last_nodes.clear();
         let mut stack = vec![(index, name.len())];
         while let Some((index, name_length)) = stack.pop() {
             let node = &mut self.nodes[index as usize];
             let (data, children) = (node.data.take(), std::mem::take(&mut node.children));
             stack.extend(children.into_iter().map(|(name, index)| (index, name.len())));
             self.bytes -= NODE_BYTES + name_length + data.map_or(0, |data| data.len());
+            node.acl = REMOVED;
             self.free.push(index);
         }
     }
@@ -306,7 +354,7 @@ impl Tree {
     /// There is no such node.
     pub fn set_acl(&mut self, path: &str, acl: Vec<Acl>) -> Result<&mut Node, TreeError> {
         let index = self.find(path).ok_or(TreeError::NoNode)?;
-        let acl = self.intern(acl);
+        let acl = self.intern(&acl);
         let node = &mut self.nodes[index as usize];
         node.acl = acl;
         Ok(node)
@@ -320,13 +368,13 @@ impl Tree {
         rest.split('/').try_fold(0_u32, |index, name| self.nodes[index as usize].children.get(name).copied())
     }
 
-    fn intern(&mut self, acl: Vec<Acl>) -> u32 {
-        if let Some(id) = self.acl_ids.get(&acl) {
+    fn intern(&mut self, acl: &[Acl]) -> u32 {
+        if let Some(id) = self.acl_ids.get(acl) {
             return *id;
         }
         let id = u32::try_from(self.acls.len()).expect("fewer lists than nodes");
-        self.acls.push(acl.clone());
-        self.acl_ids.insert(acl, id);
+        self.acls.push(acl.to_vec());
+        self.acl_ids.insert(acl.to_vec(), id);
         id
     }
 }
@@ -412,5 +460,18 @@ mod tests {
         assert_eq!(below.walk().map(|(path, _)| path).collect::<Vec<_>>(), ["/", "/brokers", "/brokers/ids"]);
         assert_eq!(below.get("/brokers").expect("copied").data.as_deref(), Some(&b"/k/brokers"[..]));
         assert!(tree.below("/none").is_none());
+    }
+
+    #[test]
+    fn removed_node_is_neither_a_parent_nor_selected() {
+        let mut tree = Tree::default();
+        let create = |tree: &mut Tree, path: &str| {
+            tree.create(path, Some(Box::default()), Acl::open(), Stat::default())
+        };
+        ["/a", "/a/b", "/a/c", "/b", "/b/b"].into_iter().for_each(|path| create(&mut tree, path).unwrap());
+        tree.remove("/b");
+        assert_eq!((create(&mut tree, "/b/c"), tree.nodes().count()), (Err(TreeError::NoParent), 4));
+        let selected: Vec<_> = tree.select(|node| node.data.is_some()).map(|(path, _)| path).collect();
+        assert_eq!(selected, ["/a", "/a/b", "/a/c"]);
     }
 }

@@ -12,6 +12,7 @@ use super::{Check, Facts, Input, Rule, some};
 use crate::config::kerberos_rules::KerberosName;
 use crate::config::principal::{NodeClient, NodeListener};
 use crate::timeline::Step;
+use crate::tree::Node;
 
 /// Permissions to read and to write a node.
 const READ_WRITE: i32 = 3;
@@ -133,12 +134,12 @@ fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
     let mut reach: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut secured: BTreeSet<String> = BTreeSet::new();
-    for (path, node) in tree.walk().filter(|(path, _)| !path.starts_with("/zookeeper")) {
-        let acl = tree.acl(node);
-        let open = acl.iter().filter(|acl| acl.scheme == "world").fold(0, |all, acl| all | acl.perms);
-        if open & READ_WRITE == READ_WRITE {
-            continue;
-        }
+    let of_anyone = |node: &Node| {
+        tree.acl(node).iter().filter(|acl| acl.scheme == "world").fold(0, |all, acl| all | acl.perms)
+    };
+    let restricted = tree.select(|node| of_anyone(node) & READ_WRITE != READ_WRITE);
+    for (path, node) in restricted.filter(|(path, _)| !path.starts_with("/zookeeper")) {
+        let (acl, open) = (tree.acl(node), of_anyone(node));
         for acl in acl.iter().filter(|acl| acl.scheme != "world") {
             if (acl.perms | open) & READ_WRITE == READ_WRITE {
                 reach.entry(format!("{}:{}", acl.scheme, acl.id)).or_default().insert(path.clone());
@@ -160,7 +161,7 @@ fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn identities_of_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
-    let acls = tree.walk().flat_map(|(_, node)| tree.acl(node));
+    let acls = tree.nodes().flat_map(|node| tree.acl(node));
     let hosts: BTreeSet<&String> =
         acls.filter(|acl| acl.scheme == "sasl" && acl.id.contains('/')).map(|acl| &acl.id).collect();
     (!hosts.is_empty()).then(|| Symptom::of("identities", some(hosts))).into_iter().collect()

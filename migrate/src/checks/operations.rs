@@ -12,6 +12,7 @@ use crate::secrets::Mask;
 use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::logs::FaultKind;
 use crate::timeline::Step;
+use crate::tree::Node;
 use crate::verify::{Difference, REPAIR, verify};
 
 /// ZooKeeper's default `jute.maxbuffer`, in bytes.
@@ -237,28 +238,27 @@ fn large(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
     let near = MAX_BUFFER_BYTES * NEAR_PERCENT / 100;
     let mut found = Vec::new();
-    for (path, node) in tree.walk() {
-        let data = node.data.as_ref().map_or(0, |data| data.len());
-        if data > near {
-            found.push(Symptom::of(&path, format!("{data} bytes of data")));
-        }
-        let children: usize = tree.children(&path).map(|name| name.len() + 4).sum();
-        if children > near {
-            found.push(Symptom::of(&path, format!("{children} bytes of child names")));
-        }
+    let sizes = |node: &Node| {
+        let names = tree.children_of(node).map(|(name, _)| name.len() + 4).sum();
+        [(node.data.as_ref().map_or(0, |data| data.len()), "data"), (names, "child names")]
+    };
+    for (path, node) in tree.select(|node| sizes(node).iter().any(|(bytes, _)| *bytes > near)) {
+        let large = sizes(node).into_iter().filter(|(bytes, _)| *bytes > near);
+        found.extend(large.map(|(bytes, what)| Symptom::of(&path, format!("{bytes} bytes of {what}"))));
     }
     found
 }
 
 fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
-    let ephemeral = || tree.walk().filter(|(_, node)| node.stat.ephemeral_owner != 0);
+    let ephemeral: Vec<_> = tree.select(|node| node.stat.ephemeral_owner != 0).collect();
     let is_ours = |path: &str| path == "/controller" || path.starts_with("/brokers/ids/");
-    let mut found: Vec<Symptom> = ephemeral()
+    let mut found: Vec<Symptom> = ephemeral
+        .iter()
         .filter(|(path, _)| !is_ours(path))
         .map(|(path, node)| Symptom::of(path, format!("of session 0x{:x}", node.stat.ephemeral_owner)))
         .collect();
-    let owners: BTreeSet<i64> = ephemeral().map(|(_, node)| node.stat.ephemeral_owner).collect();
+    let owners: BTreeSet<i64> = ephemeral.iter().map(|(_, node)| node.stat.ephemeral_owner).collect();
     // A broker whose ACLs are in ZooKeeper has a second session for them.
     let mut own: BTreeMap<&str, usize> = BTreeMap::new();
     if tree.get("/kafka-acl").is_some() {

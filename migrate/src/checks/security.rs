@@ -4,6 +4,7 @@ use kr_kafka::finding::{Severity, Symptom};
 
 use super::{Check, Facts, Input, Rule, some};
 use crate::timeline::Step;
+use crate::tree::Node;
 
 /// Paths whose nodes hold credentials.
 const CREDENTIALS: [&str; 3] = ["/config/users/", "/config/brokers/", "/delegation_token/tokens/"];
@@ -20,29 +21,24 @@ pub(super) const CHECKS: &[Check] = &[Check {
 
 fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
-    let (mut secured, mut open) = (0_usize, Vec::new());
-    let mut readable = Vec::new();
-    for (path, node) in tree.walk().filter(|(path, _)| path != "/" && !path.starts_with("/zookeeper")) {
-        let acl = tree.acl(node);
-        let anyone = acl.iter().filter(|acl| acl.scheme == "world");
-        let (mut may_write, mut may_read) = (false, false);
-        for acl in anyone {
-            may_write |= acl.perms & !READ != 0;
-            may_read |= acl.perms & READ != 0;
-        }
-        let holds_data = node.data.as_ref().is_some_and(|data| !data.is_empty());
-        if may_read && holds_data && CREDENTIALS.iter().any(|prefix| path.starts_with(prefix)) {
-            readable.push(path.clone());
-        }
-        if !may_write {
-            secured += 1;
-        } else if !path.starts_with("/consumers") {
-            open.push(path);
-        }
-    }
+    let allows = |node: &Node, perms: i32| {
+        tree.acl(node).iter().any(|acl| acl.scheme == "world" && acl.perms & perms != 0)
+    };
+    let is_of_kafka = |(path, _): &(String, &Node)| path != "/" && !path.starts_with("/zookeeper");
+    let secured = tree.select(|node| !allows(node, !READ)).filter(is_of_kafka).count();
     if secured == 0 {
         // zookeeper.set.acl is off: everything is open on purpose.
         return Vec::new();
+    }
+    let (mut open, mut readable) = (Vec::new(), Vec::new());
+    for (path, node) in tree.walk().filter(is_of_kafka) {
+        let holds_data = node.data.as_ref().is_some_and(|data| !data.is_empty());
+        if allows(node, READ) && holds_data && CREDENTIALS.iter().any(|prefix| path.starts_with(prefix)) {
+            readable.push(path.clone());
+        }
+        if allows(node, !READ) && !path.starts_with("/consumers") {
+            open.push(path);
+        }
     }
     let mut found = Vec::new();
     if !open.is_empty() {

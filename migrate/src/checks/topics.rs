@@ -420,7 +420,7 @@ fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
     if tree.is_empty() {
         return Vec::new();
     }
-    let bytes: usize = tree.walk().map(|(_, node)| node.data.as_ref().map_or(0, |data| data.len())).sum();
+    let bytes: usize = tree.nodes().map(|node| node.data.as_ref().map_or(0, |data| data.len())).sum();
     let partitions = partitions(model).count();
     let evidence = format!(
         "{} topics, {partitions} partitions, {} resources with ACLs, {} nodes of {bytes} bytes",

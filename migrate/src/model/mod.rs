@@ -117,7 +117,10 @@ impl Model {
     pub fn brokers_with_replicas(&self) -> BTreeSet<i32> {
         let topics = self.copied_topics().flat_map(|(_, topic)| topic);
         let assignments = topics.flat_map(|topic| topic.partitions.values());
-        assignments.flat_map(|assignment| &assignment.replicas).map(|id| id.0).collect()
+        // Collecting would sort all replicas first.
+        let mut brokers = BTreeSet::new();
+        brokers.extend(assignments.flat_map(|assignment| &assignment.replicas).map(|id| id.0));
+        brokers
     }
 
     /// Broker of each assigned replica.

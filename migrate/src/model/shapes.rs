@@ -5,7 +5,7 @@
 
 use super::DEFAULT_ENTITY;
 use crate::java;
-use crate::tree::Tree;
+use crate::tree::{Node, Tree};
 
 /// Effect of an unknown child on Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,23 +98,26 @@ pub(super) fn unknown_nodes(tree: &Tree) -> Vec<UnknownNode> {
     let rows: Vec<Remainder<'_>> =
         paths.iter().zip(SHAPES).map(|(path, (_, effect))| (&path[..], *effect)).collect();
     let mut found = Vec::new();
-    for name in tree.children("/") {
-        let rows = below(&rows, name);
-        if !rows.is_empty() {
-            visit(tree, &format!("/{name}"), &rows, &mut found);
-        }
-    }
+    visit(tree, tree.get("/").expect("the root always exists"), &mut Vec::new(), &rows, &mut found);
     found
 }
 
-fn visit(tree: &Tree, path: &str, rows: &[Remainder<'_>], found: &mut Vec<UnknownNode>) {
-    for name in tree.children(path) {
+fn visit<'a>(
+    tree: &'a Tree,
+    node: &'a Node,
+    path: &mut Vec<&'a str>,
+    rows: &[Remainder<'_>],
+    found: &mut Vec<UnknownNode>,
+) {
+    for (name, child) in tree.children_of(node) {
         let of_child = below(rows, name);
-        if of_child.is_empty() {
+        if !of_child.is_empty() {
+            path.push(name);
+            visit(tree, child, path, &of_child, found);
+            path.pop();
+        } else if !path.is_empty() {
             let effect = rows.iter().find(|(rest, _)| rest.is_empty()).map_or(Ignored, |(_, effect)| *effect);
-            found.push(UnknownNode { parent: path.to_owned(), name: name.to_owned(), effect });
-        } else {
-            visit(tree, &format!("{path}/{name}"), &of_child, found);
+            found.push(UnknownNode { parent: format!("/{}", path.join("/")), name: name.to_owned(), effect });
         }
     }
 }

@@ -80,6 +80,7 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
     let id = object.get("topic_id").map(topic_id).transpose()?;
     let (adding, removing) = (object.object("adding_replicas")?, object.object("removing_replicas")?);
     let mut topic = Topic { id, ..Topic::default() };
+    let partitions = tree.child(node, "partitions");
     for (key, value) in object.object("partitions")?.into_iter().flatten() {
         let number = java::parse_int(key).ok_or_else(|| format!("has a partition {key:?}"))?;
         let moving = |list: Option<&Map<String, Value>>| {
@@ -89,7 +90,12 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
             replicas: replicas(key, value)?,
             adding: moving(adding)?,
             removing: moving(removing)?,
-            state: state(tree, &format!("{path}/partitions/{number}/state")),
+            state: partitions
+                .and_then(|all| usual_state(tree.child(tree.child(all, &number.to_string())?, "state")?))
+                .map_or_else(
+                    || state(tree, &format!("{path}/partitions/{number}/state")),
+                    |state| Some(Ok(state)),
+                ),
         };
         topic.partitions.insert(PartitionId(number), assignment);
     }
@@ -111,6 +117,30 @@ fn topic_id(value: &Value) -> Result<TopicId, String> {
 fn replicas(key: &str, value: &Value) -> Result<Vec<NodeId>, String> {
     let ids = value.as_array().and_then(|list| list.iter().map(|id| int(id).map(NodeId)).collect());
     ids.ok_or_else(|| other(key, value, "a list of broker ids"))
+}
+
+/// Reads a state without any problem, several times faster than [`state`].
+fn usual_state(node: &Node) -> Option<PartitionState> {
+    #[derive(serde::Deserialize)]
+    struct StoredState {
+        leader: i32,
+        leader_epoch: i32,
+        isr: Vec<i32>,
+        controller_epoch: i32,
+        #[serde(default)]
+        leader_recovery_state: u8,
+    }
+    let text = str::from_utf8(node.data.as_deref()?).ok().filter(|text| text.starts_with('{'))?;
+    let stored =
+        serde_json::from_str::<StoredState>(text).ok().filter(|stored| stored.leader_recovery_state == 0)?;
+    Some(PartitionState {
+        leader: NodeId::from_wire(stored.leader),
+        leader_epoch: LeaderEpoch(stored.leader_epoch),
+        isr: stored.isr.into_iter().map(NodeId).collect(),
+        recovering: false,
+        controller_epoch: stored.controller_epoch,
+        version: node.stat.version,
+    })
 }
 
 fn state(tree: &Tree, path: &str) -> Option<Read<PartitionState>> {

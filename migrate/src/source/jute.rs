@@ -13,6 +13,8 @@ use crate::tree::Acl;
 const MAX_BUFFER_BYTES: u64 = 64 << 20;
 /// Memory in bytes that is reserved for a buffer before it is read.
 const RESERVED_BYTES: u64 = 64 << 10;
+/// Number of bytes that are added to the checksum at once.
+const UNSUMMED_BYTES: usize = 8 << 10;
 
 /// Reason why data is not valid Jute.
 #[derive(Debug, thiserror::Error)]
@@ -49,11 +51,13 @@ pub(in crate::source) struct JuteReader<R> {
     inner: R,
     position: u64,
     sum: Adler32,
+    /// Bytes that the checksum does not contain yet. It is slow for single numbers.
+    unsummed: Vec<u8>,
 }
 
 impl<R: Read> JuteReader<R> {
     pub(in crate::source) fn new(inner: R) -> Self {
-        Self { inner, position: 0, sum: Adler32::new() }
+        Self { inner, position: 0, sum: Adler32::new(), unsummed: Vec::new() }
     }
 
     /// Returns the number of bytes read so far.
@@ -63,7 +67,19 @@ impl<R: Read> JuteReader<R> {
 
     /// Returns the Adler-32 checksum of all bytes read so far.
     pub(in crate::source) fn checksum(&self) -> i64 {
-        i64::from(self.sum.checksum())
+        let mut sum = self.sum;
+        sum.write_slice(&self.unsummed);
+        i64::from(sum.checksum())
+    }
+
+    fn count(&mut self, bytes: &[u8]) {
+        self.position += bytes.len() as u64;
+        if self.unsummed.len() + bytes.len() < UNSUMMED_BYTES {
+            return self.unsummed.extend_from_slice(bytes);
+        }
+        self.sum.write_slice(&self.unsummed);
+        self.sum.write_slice(bytes);
+        self.unsummed.clear();
     }
 
     fn exact<const N: usize>(&mut self) -> Result<[u8; N], JuteError> {
@@ -75,8 +91,7 @@ impl<R: Read> JuteReader<R> {
             }
             Err(error) => return Err(error.into()),
         }
-        self.sum.write_slice(&bytes);
-        self.position += N as u64;
+        self.count(&bytes);
         Ok(bytes)
     }
 
@@ -108,8 +123,7 @@ impl<R: Read> JuteReader<R> {
         if (bytes.len() as u64) < wanted {
             return Err(JuteError::Truncated { at });
         }
-        self.sum.write_slice(&bytes);
-        self.position += wanted;
+        self.count(&bytes);
         Ok(Some(bytes))
     }
 

@@ -59,8 +59,9 @@ impl Snapshot {
             }
         };
         let sessions = reader.vector(|reader| Ok((reader.i64()?, reader.i32()?)))?.into_iter().collect_map();
-        let acls: BTreeMap<i64, Vec<Acl>> =
+        let mut acls: BTreeMap<i64, Vec<Acl>> =
             reader.vector(|reader| Ok((reader.i64()?, reader.acl()?)))?.into_iter().collect_map();
+        acls.entry(OPEN_ACL).or_insert_with(Acl::open);
         let mut tree = Tree::default();
         loop {
             let path = reader.string()?;
@@ -84,17 +85,13 @@ fn node<R: Read>(
     let data = reader.buffer()?.map(Vec::into_boxed_slice);
     let key = reader.i64()?;
     let stat = stat(reader)?;
-    let acl = match acls.get(&key) {
-        Some(acl) => acl.clone(),
-        None if key == OPEN_ACL => Acl::open(),
-        None => {
-            let why = format!("node {path:?} has access control list {key}, which is not in the file");
-            return Err(SnapshotError::Invalid(why));
-        }
+    let Some(acl) = acls.get(&key) else {
+        let why = format!("node {path:?} has access control list {key}, which is not in the file");
+        return Err(SnapshotError::Invalid(why));
     };
     let invalid = |source: TreeError| SnapshotError::Invalid(format!("node {path:?} {source}"));
     if path.is_empty() {
-        tree.set_acl("/", acl).expect("the root always exists");
+        tree.set_acl("/", acl.clone()).expect("the root always exists");
         tree.set_data("/", data).map_err(invalid)?.stat = stat;
         return Ok(());
     }

@@ -159,11 +159,8 @@ impl Replay {
     /// Creates an instance from a tree and its open sessions.
     pub(super) fn of(tree: Tree, sessions: BTreeMap<i64, i32>) -> Self {
         let mut replay = Self { tree, sessions, ephemerals: BTreeMap::new() };
-        for (path, node) in replay.tree.walk() {
-            let owner = node.stat.ephemeral_owner;
-            if is_session(owner) {
-                replay.ephemerals.entry(owner).or_default().insert(path);
-            }
+        for (path, node) in replay.tree.select(|node| is_session(node.stat.ephemeral_owner)) {
+            replay.ephemerals.entry(node.stat.ephemeral_owner).or_default().insert(path);
         }
         replay
     }

@@ -33,7 +33,7 @@ impl PhaseNodes {
                 if path == "/" && !chroot.is_empty() { chroot.to_owned() } else { absolute(&path) };
             let node = whole.get(&whole_path).expect("it was listed");
             if path != "/" {
-                let copied = tree.create(&path, node.data.clone(), whole.acl(node).to_vec(), node.stat);
+                let copied = tree.create(&path, node.data.clone(), whole.acl(node), node.stat);
                 copied.expect("the parent exists and the node is new");
             }
             if self.has_below(&path) {
