@@ -134,7 +134,8 @@ impl Target {
             Value::String(text) if is_in_advice => *text = self.in_text(text),
             Value::Array(values) => values.iter_mut().for_each(|value| self.in_value(value, is_in_advice)),
             Value::Object(fields) => {
-                fields.iter_mut().for_each(|(name, value)| self.in_value(value, is_advice(name)));
+                let with_text = fields.iter_mut().filter(|(_, value)| !value.is_number() && !value.is_null());
+                with_text.for_each(|(name, value)| self.in_value(value, is_advice(name)));
             }
             _ => {}
         }

@@ -23,6 +23,13 @@ pub(crate) trait AnyItems {
     fn name(&self, index: usize) -> String;
     /// Returns an item as a JSON value.
     fn value(&self, index: usize) -> serde_json::Result<Value>;
+    /// Returns the JSON document of a report with these items, if they are [`Item::IS_BULK`].
+    fn bulk_document(
+        &self,
+        report: &AnyReport<'_>,
+        context: Option<&str>,
+    ) -> Option<serde_json::Result<Vec<u8>>>;
+
     /// Returns the JSON schema of an item.
     fn schema(&self) -> Schema;
 }
@@ -42,6 +49,14 @@ impl<T: Item> AnyItems for Vec<T> {
 
     fn value(&self, index: usize) -> serde_json::Result<Value> {
         serde_json::to_value(&self[index])
+    }
+
+    fn bulk_document(
+        &self,
+        report: &AnyReport<'_>,
+        context: Option<&str>,
+    ) -> Option<serde_json::Result<Vec<u8>>> {
+        if T::IS_BULK { Some(super::json::document(report, self, context)) } else { None }
     }
 
     fn schema(&self) -> Schema {
@@ -81,6 +96,14 @@ impl AnyItems for TargetedItems<'_> {
         let mut value = self.items.value(index)?;
         self.target.in_item(&mut value);
         Ok(value)
+    }
+
+    fn bulk_document(
+        &self,
+        report: &AnyReport<'_>,
+        context: Option<&str>,
+    ) -> Option<serde_json::Result<Vec<u8>>> {
+        self.items.bulk_document(report, context)
     }
 
     fn schema(&self) -> Schema {

@@ -36,6 +36,9 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
     /// Name and version of the JSON document's format: `kr.topic.list/v1`.
     const KIND: &'static str;
 
+    /// True if there can be very many items, and none contains advice. They get their own, faster code for `-o json`.
+    const IS_BULK: bool = false;
+
     /// Columns of the table for people, which has one row per item.
     const COLUMNS: Columns<Self> = &[];
 

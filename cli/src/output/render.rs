@@ -41,7 +41,9 @@ pub(crate) fn render(
         Format::Table | Format::Wide => page(report, view, destination).map(String::into_bytes),
         Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
         Format::Json if view.columns.is_empty() && view.sort.is_none() => {
-            json::document(&report, report.items, destination.context).map_err(CliError::json)
+            let bulk = report.items.bulk_document(&report, destination.context);
+            bulk.unwrap_or_else(|| json::document(&report, report.items, destination.context))
+                .map_err(CliError::json)
         }
         Format::Jsonl => {
             let fields = arranged(report.items, view)?;

@@ -8,6 +8,7 @@
 //! terminal. If one is too wide, cells are wrapped, and the text after a few lines is replaced by `…`. Tables for a pipe
 //! and very long tables that fit are written line by line, which is faster and cuts nothing.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
@@ -47,14 +48,11 @@ pub struct Cell {
 impl Cell {
     /// Creates a left-aligned cell with text.
     pub fn text(text: impl AsRef<str>) -> Self {
-        let (original, text) = (text.as_ref(), escape(text.as_ref()));
-        Self {
-            original: (text != original).then(|| original.into()),
-            text: text.into_owned(),
-            style: TextStyle::Plain,
-            to_the_right: false,
-            is_done: false,
-        }
+        Self::from(text.as_ref().to_owned())
+    }
+
+    fn escaped(text: String) -> Self {
+        Self { text, original: None, style: TextStyle::Plain, to_the_right: false, is_done: false }
     }
 
     /// Creates a cell that says what a command did, such as `deleted`. In a dry run it becomes `would be deleted`.
@@ -64,7 +62,7 @@ impl Cell {
 
     /// Creates a right-aligned cell with a number.
     pub fn number(number: impl ToString) -> Self {
-        Self { text: number.to_string(), to_the_right: true, ..Self::text("") }
+        Self { to_the_right: true, ..Self::escaped(number.to_string()) }
     }
 
     /// Creates a cell with a number, or with `-` if it is unknown.
@@ -83,8 +81,9 @@ impl Cell {
     }
 
     /// Creates a left-aligned cell with the items separated by commas, or with `-` if there are none.
-    pub fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> Self {
-        Self::text_or_dash(Some(comma_separated(items)).filter(|text| !text.is_empty()))
+    pub fn list<T: std::fmt::Display>(items: impl IntoIterator<Item = T>) -> Self {
+        let text = comma_separated(items);
+        if text.is_empty() { Self::text("-") } else { Self::from(text) }
     }
 
     /// Returns the cell with another style.
@@ -122,7 +121,10 @@ impl From<&str> for Cell {
 
 impl From<String> for Cell {
     fn from(text: String) -> Self {
-        Self::text(text)
+        match escape(&text) {
+            Cow::Borrowed(_) => Self::escaped(text),
+            Cow::Owned(escaped) => Self { original: Some(text.into()), ..Self::escaped(escaped) },
+        }
     }
 }
 
@@ -161,9 +163,9 @@ impl Table {
     }
 
     /// Adds a row whose number of cells is only known at run time.
-    pub fn push(&mut self, cells: Vec<Cell>) {
-        let row = cells.into_iter().take(self.head.len()).collect();
-        Arc::make_mut(&mut self.rows).push(row);
+    pub fn push(&mut self, mut cells: Vec<Cell>) {
+        cells.truncate(self.head.len());
+        Arc::make_mut(&mut self.rows).push(cells);
     }
 
     /// Changes what was done to what would be done.
@@ -300,6 +302,7 @@ impl Table {
     /// Formats each row as one line without trailing blanks.
     fn in_lines(&self, coloured: bool, widths: &[usize], with_head: bool) -> String {
         let mut text = String::new();
+        let padding = " ".repeat(widths.iter().map(|width| width + GAP).sum());
         let mut line = |cells: &mut dyn Iterator<Item = (&str, TextStyle, bool)>| {
             let mut blanks = 0;
             for ((content, style, to_the_right), whole) in cells.zip(widths) {
@@ -309,7 +312,7 @@ impl Table {
                     blanks += rest + GAP;
                     continue;
                 }
-                text.extend(std::iter::repeat_n(' ', blanks + before));
+                text.push_str(&padding[..blanks + before]);
                 text.push_str(&style.paint(content, coloured));
                 blanks = after + GAP;
             }

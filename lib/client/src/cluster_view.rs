@@ -77,9 +77,9 @@ impl Topic {
     }
 
     /// Converts a topic of a Metadata response. Returns `None` if it has no name.
-    pub fn of(topic: &MetadataResponseTopic) -> Option<Self> {
+    pub fn of(topic: MetadataResponseTopic) -> Option<Self> {
         let name = topic.name.as_ref()?.as_str().to_owned();
-        let mut partitions: Vec<Partition> = topic.partitions.iter().map(Partition::of).collect();
+        let mut partitions: Vec<Partition> = topic.partitions.into_iter().map(Partition::of).collect();
         partitions.order_by_key(|partition| partition.id);
         partitions.dedup_by_key(|partition| partition.id);
         let id = Some(TopicId(topic.topic_id)).filter(|id| !id.is_zero());
@@ -88,15 +88,15 @@ impl Topic {
 }
 
 impl Partition {
-    fn of(partition: &MetadataResponsePartition) -> Self {
-        let nodes = |ids: &[kr_wire::messages::BrokerId]| ids.iter().map(|id| NodeId(id.0)).collect();
+    fn of(partition: MetadataResponsePartition) -> Self {
+        let nodes = |ids: Vec<kr_wire::messages::BrokerId>| ids.into_iter().map(|id| NodeId(id.0)).collect();
         Self {
             id: PartitionId(partition.partition_index),
             leader: NodeId::from_wire(partition.leader_id.0),
             leader_epoch: LeaderEpoch::from_wire(partition.leader_epoch),
-            replicas: nodes(&partition.replica_nodes),
-            isr: nodes(&partition.isr_nodes),
-            offline: nodes(&partition.offline_replicas),
+            replicas: nodes(partition.replica_nodes),
+            isr: nodes(partition.isr_nodes),
+            offline: nodes(partition.offline_replicas),
         }
     }
 }
@@ -118,37 +118,32 @@ impl ClusterView {
     /// Adds the metadata of a response. `is_complete` is true if all topics were requested.
     ///
     /// Returns the topics with an error.
-    pub fn update(&mut self, response: &MetadataResponse, is_complete: bool) -> Vec<(String, ErrorCode)> {
+    pub fn update(&mut self, response: MetadataResponse, is_complete: bool) -> Vec<(String, ErrorCode)> {
         if let Some(id) = &response.cluster_id {
             self.cluster_id = Some(id.as_str().to_owned());
         }
         self.controller = NodeId::from_wire(response.controller_id.0);
         if !response.brokers.is_empty() {
-            self.brokers = brokers(response);
+            self.brokers = brokers(&response);
         }
-        let mut known = std::mem::take(&mut self.topics);
+        let mut earlier = if is_complete { std::mem::take(&mut self.topics) } else { BTreeMap::new() };
         let mut failed = Vec::new();
-        for topic in &response.topics {
+        for topic in response.topics {
             let code = ErrorCode(topic.error_code);
             let Some(fresh) = Topic::of(topic) else { continue };
+            let known = earlier.remove(&fresh.name).or_else(|| self.topics.remove(&fresh.name));
             // With errors such as LEADER_NOT_AVAILABLE, the response still contains the partitions.
             if !code.is_ok() {
                 failed.push((fresh.name.clone(), code));
                 if fresh.partitions.is_empty() {
-                    known.remove(&fresh.name);
                     continue;
                 }
             }
-            let merged = match known.remove(&fresh.name) {
+            let merged = match known {
                 Some(old) => newer(&old, fresh),
                 None => fresh,
             };
             self.topics.insert(merged.name.clone(), merged);
-        }
-        if !is_complete {
-            for (name, topic) in known {
-                self.topics.entry(name).or_insert(topic);
-            }
         }
         failed
     }
@@ -257,25 +252,25 @@ mod tests {
     #[test]
     fn metadata_with_an_older_leader_epoch_is_ignored() {
         let mut view = ClusterView::default();
-        view.update(&metadata(7, 2, 5), false);
-        view.update(&metadata(7, 1, 4), false);
+        view.update(metadata(7, 2, 5), false);
+        view.update(metadata(7, 1, 4), false);
         assert_eq!(leader(&view), Some((2, 5)));
-        view.update(&metadata(7, 1, 6), false);
+        view.update(metadata(7, 1, 6), false);
         assert_eq!(leader(&view), Some((1, 6)));
     }
 
     #[test]
     fn a_recreated_topic_may_have_any_epoch() {
         let mut view = ClusterView::default();
-        view.update(&metadata(7, 2, 5), false);
-        view.update(&metadata(8, 1, 0), false);
+        view.update(metadata(7, 2, 5), false);
+        view.update(metadata(8, 1, 0), false);
         assert_eq!(leader(&view), Some((1, 0)));
     }
 
     #[test]
     fn a_leader_in_an_error_response_is_used_only_if_newer_and_known() {
         let mut view = ClusterView::default();
-        view.update(&metadata(7, 2, 5), false);
+        view.update(metadata(7, 2, 5), false);
         view.learn_leader("t", PartitionId(0), NodeId(1), LeaderEpoch(5));
         view.learn_leader("t", PartitionId(0), NodeId(9), LeaderEpoch(9));
         assert_eq!(leader(&view), Some((2, 5)));
@@ -286,17 +281,17 @@ mod tests {
     #[test]
     fn a_deleted_topic_is_removed() {
         let mut view = ClusterView::default();
-        view.update(&metadata(7, 2, 5), false);
+        view.update(metadata(7, 2, 5), false);
         let mut gone = metadata(7, 2, 5);
         gone.topics[0].error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
         gone.topics[0].partitions.clear();
-        let failed = view.update(&gone, false);
+        let failed = view.update(gone, false);
         assert_eq!(failed, [("t".to_owned(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)]);
         assert!(view.topic("t").is_none());
-        view.update(&metadata(7, 2, 5), false);
-        view.update(&MetadataResponse::default(), false);
+        view.update(metadata(7, 2, 5), false);
+        view.update(MetadataResponse::default(), false);
         assert!(view.topic("t").is_some());
-        view.update(&MetadataResponse::default(), true);
+        view.update(MetadataResponse::default(), true);
         assert!(view.topic("t").is_none());
     }
 }

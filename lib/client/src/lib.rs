@@ -117,7 +117,7 @@ impl Client {
         client.start_before_bootstrap();
         let (connection, metadata) = bootstrap::bootstrap(client.options()).await?;
         let address = connection.address().clone();
-        client.view().update(&metadata, false);
+        client.view().update(metadata, false);
         client.inner.pool.adopt(connection, ConnectionUse::Control);
         client.start_after_bootstrap(address);
         Ok(client)

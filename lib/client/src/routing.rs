@@ -511,7 +511,7 @@ impl Client {
                     });
                 }
                 let answer = self.ask_any(last, wait, |_| controllers_request()).await?;
-                self.view().update(&of_controllers(answer.response)?, false);
+                self.view().update(of_controllers(answer.response)?, false);
                 return Ok(Vec::new());
             }
             let answer = self.ask_any(last, wait, |_| metadata_request(topics)).await?;
@@ -520,7 +520,7 @@ impl Client {
                 .map_err(|code| Error::broker("read the cluster's metadata", code, None))?;
             let mut view = self.view();
             view.told_by = Some(answer.address);
-            Ok(view.update(&answer.response, matches!(topics, Topics::All)))
+            Ok(view.update(answer.response, matches!(topics, Topics::All)))
         })
     }
 

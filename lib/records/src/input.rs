@@ -299,6 +299,7 @@ impl SourceReader {
             reader = Box::new(TextStream::new(reader));
         }
         let mut splitter = Splitter::new(&self.rules, recipe, &self.limit, file);
+        let mut last_count = 0;
         while !self.sender.is_closed() {
             let is_all = splitter.fill(&mut *reader)?;
             splitter.copy_names();
@@ -307,7 +308,9 @@ impl SourceReader {
             {
                 self.send(unparsed);
             }
-            let batch: Vec<Input> = std::iter::from_fn(|| splitter.next(is_all)).collect();
+            let mut batch = Vec::with_capacity(last_count + last_count / 8);
+            batch.extend(std::iter::from_fn(|| splitter.next(is_all)));
+            last_count = batch.len();
             if !batch.is_empty() {
                 self.send(InputEvent::Records(batch));
             }

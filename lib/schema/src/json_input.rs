@@ -65,6 +65,7 @@ impl<'a> Json<'a> {
     }
 
     /// Returns a string, which is copied only if it contains escapes.
+    #[inline]
     pub(crate) fn string(self, wanted: &str) -> Result<Cow<'a, str>, DataError> {
         // Without an early exit, the compiler checks many bytes at once.
         if self.expect(JsonKind::String, wanted)?.bytes().fold(false, |any, byte| any | (byte == b'\\')) {
@@ -137,6 +138,17 @@ impl<'a> Iterator for Items<'a> {
 /// Members of an object in their order. A key with half of a surrogate pair is an error.
 pub(crate) struct Members<'a>(Items<'a>);
 
+impl<'a> Members<'a> {
+    /// Returns the next value if its key is written exactly like this, with its quotes and its colon.
+    #[inline]
+    pub(crate) fn next_if(&mut self, key: &[u8]) -> Option<Json<'a>> {
+        let rest = &self.0.text.as_bytes()[self.0.position..];
+        let rest = rest.strip_prefix(b",").unwrap_or(rest).trim_ascii_start().strip_prefix(key)?;
+        self.0.position = self.0.text.len() - rest.len();
+        self.0.next()
+    }
+}
+
 impl<'a> Iterator for Members<'a> {
     type Item = Result<(Cow<'a, str>, Json<'a>), DataError>;
 
@@ -151,12 +163,31 @@ impl<'a> Iterator for Members<'a> {
 fn end_of_string(bytes: &[u8], start: usize) -> usize {
     let mut position = start + 1;
     loop {
+        while let Some(word) = bytes[position..].first_chunk() {
+            let plain = plain_bytes(u64::from_le_bytes(*word));
+            position += plain;
+            if plain < word.len() {
+                break;
+            }
+        }
         match bytes[position] {
             b'"' => return position + 1,
             b'\\' => position += 2,
             _ => position += 1,
         }
     }
+}
+
+/// Returns the number of the eight bytes that come before the first quote or backslash.
+#[inline]
+fn plain_bytes(word: u64) -> usize {
+    const ONES: u64 = u64::MAX / 0xff;
+    // An equal byte becomes zero, and gets its highest bit from the subtraction.
+    let marks = |byte: u8| {
+        let differences = word ^ (ONES * u64::from(byte));
+        differences.wrapping_sub(ONES) & !differences & (ONES << 7)
+    };
+    (marks(b'"') | marks(b'\\')).trailing_zeros() as usize / 8
 }
 
 fn end_of_container(bytes: &[u8], start: usize) -> usize {

@@ -1,5 +1,7 @@
 //! `kr partition list`: lists partitions of all or some topics.
 
+use std::sync::Arc;
+
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_ops::cluster::unconfirmed;
@@ -46,6 +48,7 @@ struct PartitionListRow {
 
 impl Item for PartitionListRow {
     const KIND: &'static str = "kr.partition.list/v1";
+    const IS_BULK: bool = true;
 
     fn write(items: &[Self], page: &mut Page) {
         let table = partitions_table(items.iter().map(|row| (row.topic.as_str(), &row.partition)));
@@ -69,19 +72,22 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     report.failures.extend(facts.unjudged.clone());
     let mut wanted = Vec::new();
     for topic in &topics {
+        let name: Arc<str> = topic.name.as_str().into();
         let is_wanted = |partition: &&Partition| args.health.wants(facts.judge(topic, partition));
         for partition in topic.partitions.iter().filter(is_wanted) {
             let is_led = args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
             let is_on_broker =
                 args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
             if is_led && is_on_broker {
-                wanted.push((TopicPartition::new(topic.name.as_str(), partition.id), partition));
+                wanted.push((TopicPartition::new(Arc::clone(&name), partition.id), partition));
             }
         }
     }
     let partitions: Vec<TopicPartition> =
         wanted.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
-    let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
+    // Only a replica outside the ISR can be eligible. One other partition shows whether the cluster reports them at all.
+    let asked = wanted.first().into_iter().chain(wanted.iter().filter(|(_, at)| !is_in_sync(at)));
+    let mut names: Vec<&str> = asked.map(|(name, _)| &*name.topic).collect();
     names.dedup();
     let (ends, eligible) = tokio::join!(Ends::of(&client, &partitions), client.eligible_replicas(&names));
     let eligible = eligible.ok().flatten();
@@ -96,12 +102,26 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         ),
     };
     report.items = wanted.iter().map(row).collect();
+    if let Some(sample) = eligible.iter().flat_map(|all| all.values()).next() {
+        for (PartitionListRow { partition: row, .. }, _) in
+            report.items.iter_mut().zip(&wanted).filter(|(_, (_, at))| is_in_sync(at))
+        {
+            row.eligible_leader_replicas =
+                row.eligible_leader_replicas.take().or(sample.eligible.as_ref().map(|_| Vec::new()));
+            row.last_known_eligible =
+                row.last_known_eligible.take().or(sample.last_known.as_ref().map(|_| Vec::new()));
+        }
+    }
     if !args.health.wants_all() {
         report.failures.extend(unconfirmed::doubts(&client).await);
     } else {
         warn_without_controller(&client, context).await;
     }
     context.show(&report)
+}
+
+fn is_in_sync(partition: &Partition) -> bool {
+    partition.leader.is_some() && partition.isr.len() == partition.replicas.len()
 }
 
 async fn topics(

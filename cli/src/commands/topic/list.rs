@@ -113,9 +113,9 @@ struct OptionalColumns {
 impl TopicRow {
     fn of(topic: &Topic, found: &TopicData) -> Self {
         let min_isr = found.health.min_isr.get(&topic.name);
-        let count = |is: fn(PartitionHealth) -> bool| {
-            topic.partitions.iter().filter(|p| is(found.health.judge(topic, p))).count()
-        };
+        let health: Vec<_> =
+            topic.partitions.iter().map(|partition| found.health.judge(topic, partition)).collect();
+        let count = |is: fn(PartitionHealth) -> bool| health.iter().filter(|health| is(**health)).count();
         let bytes = found.bytes.as_ref().map(|bytes| bytes.topic(topic));
         let reassignments = &found.health.reassignments;
         let reassigning = topic.partitions.iter().map(|p| reassignments.is_reassigning(&topic.name, p));

@@ -10,6 +10,7 @@ use kr_wire::ids::NodeId;
 use super::all_results;
 use super::partitions::PartitionResult;
 use crate::Client;
+use crate::cluster_view::Topic;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::routing::{RetryLoop, Route};
@@ -28,17 +29,15 @@ impl Client {
     ) -> PartitionResult<T> {
         let mut done = PartitionResult::new();
         for attempt in 0.. {
-            let mut last = None;
-            for (partition, result) in ask(left.clone(), tries.wait()).await {
-                match result {
-                    Err(error) if is_retriable(&error, attempt) => last = Some(error),
-                    result => {
-                        left.remove(&partition);
-                        done.insert(partition, result);
-                    }
-                }
-            }
+            let mut results = ask(left.clone(), tries.wait()).await;
+            let is_open =
+                |result: &Result<T, Error>| result.as_ref().is_err_and(|error| is_retriable(error, attempt));
+            let open: Vec<_> =
+                results.iter().filter(|(_, result)| is_open(result)).map(|(name, _)| name.clone()).collect();
+            let last = open.iter().fold(None, |_, partition| results.remove(partition)?.err());
+            done.append(&mut results);
             let Some(error) = last else { break };
+            left.retain(|partition, _| !done.contains_key(partition));
             if let Err(error) = tries.again(error, Route::Any).await {
                 let reason = error.to_string();
                 done.extend(left.into_keys().map(|partition| {
@@ -56,28 +55,31 @@ impl Client {
     }
 
     /// Sends one request to each leader. Partitions without a leader get the error `no_leader`.
-    pub(super) async fn ask_each_leader<V, T: Send + 'static, F>(
+    pub(super) async fn ask_each_leader<V, T, F>(
         &self,
         partitions: impl IntoIterator<Item = (TopicPartition, V)>,
         no_leader: impl Fn(&TopicPartition) -> Error,
         ask: impl Fn(Client, NodeId, Vec<(TopicPartition, V)>) -> F,
     ) -> PartitionResult<T>
     where
-        F: Future<Output = PartitionResult<T>> + Send + 'static,
+        F: Future<Output: IntoIterator<Item = (TopicPartition, Result<T, Error>)> + Send> + Send + 'static,
     {
-        let mut results = PartitionResult::new();
+        let mut results = Vec::new();
         let mut by_leader: BTreeMap<NodeId, Vec<(TopicPartition, V)>> = BTreeMap::new();
-        for (topic_partition, value) in partitions {
-            let leader = self.view().leader(&topic_partition.topic, topic_partition.partition);
-            if let Some((leader, _)) = leader {
-                by_leader.entry(leader).or_default().push((topic_partition, value));
-            } else {
-                let error = no_leader(&topic_partition);
-                results.insert(topic_partition, Err(error));
+        let mut leaderless = Vec::new();
+        {
+            let (view, mut topic) = (self.view(), None::<&Topic>);
+            for (name, value) in partitions {
+                topic = topic.filter(|topic| *topic.name == *name.topic).or_else(|| view.topic(&name.topic));
+                match topic.and_then(|topic| topic.partition(name.partition)?.leader) {
+                    Some(leader) => by_leader.entry(leader).or_default().push((name, value)),
+                    None => leaderless.push(name),
+                }
             }
         }
+        results.extend(leaderless.into_iter().map(|name| (name.clone(), Err(no_leader(&name)))));
         let asked = by_leader.into_iter().map(|(leader, partitions)| ask(self.clone(), leader, partitions));
         results.extend(all_results(asked.collect()).await.into_iter().flatten());
-        results
+        results.into_iter().collect()
     }
 }

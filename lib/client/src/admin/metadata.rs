@@ -73,6 +73,6 @@ impl Client {
             .with_cluster_id(response.cluster_id.clone())
             .with_controller_id(response.controller_id)
             .with_brokers(response.brokers.clone());
-        self.view().update(&brokers, false);
+        self.view().update(brokers, false);
     }
 }

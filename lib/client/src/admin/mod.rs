@@ -117,7 +117,10 @@ pub(crate) fn topics_of<'a, P, T>(
 ) -> Vec<T> {
     let mut topics: BTreeMap<&str, Vec<P>> = BTreeMap::new();
     for (topic_partition, partition) in partitions {
-        topics.entry(&topic_partition.topic).or_default().push(partition);
+        match topics.last_entry().filter(|last| **last.key() == *topic_partition.topic) {
+            Some(last) => last.into_mut().push(partition),
+            None => topics.entry(&topic_partition.topic).or_default().push(partition),
+        }
     }
     topics.into_iter().map(|(name, partitions)| topic(TopicName(wire_text(name)), partitions)).collect()
 }

@@ -129,7 +129,11 @@ impl Client {
         partitions: &[(TopicPartition, OffsetSpec)],
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
-        self.clone().ask_broker(broker, partitions.to_vec(), LookupRole::Debugger, wait).await
+        self.clone()
+            .ask_broker(broker, partitions.to_vec(), LookupRole::Debugger, wait)
+            .await
+            .into_iter()
+            .collect()
     }
 
     /// Looks up positions on one broker as a consumer, without retries. The end offset is the high watermark. Fails for
@@ -141,7 +145,7 @@ impl Client {
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
         let asker = LookupRole::Consumer(IsolationLevel::ReadUncommitted);
-        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await
+        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect()
     }
 
     fn find_offsets<'a>(
@@ -151,7 +155,7 @@ impl Client {
         limit: RetryLimit,
     ) -> BoxFuture<'a, FoundOffsets> {
         Box::pin(async move {
-            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect_map();
+            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
             let tries = RetryLoop::new(self, "look up offsets");
             self.learn_topics(partitions.keys()).await;
             let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
@@ -165,9 +169,9 @@ impl Client {
         let unknown: Vec<&str> = {
             let view = self.view();
             let is_unknown = |name: &&str| view.topic(name).is_none();
-            let mut names: Vec<&str> =
-                partitions.map(|partition| &*partition.topic).filter(is_unknown).collect();
+            let mut names: Vec<&str> = partitions.map(|partition| &*partition.topic).collect();
             names.dedup();
+            names.retain(is_unknown);
             names
         };
         if !unknown.is_empty() {
@@ -205,11 +209,11 @@ impl Client {
         mut partitions: Vec<(TopicPartition, OffsetSpec)>,
         asker: LookupRole,
         wait: Duration,
-    ) -> FoundOffsets {
+    ) -> Vec<(TopicPartition, Result<FoundOffset, Error>)> {
         let newest = partitions.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
-        let mut found = FoundOffsets::new();
+        let mut found = Vec::with_capacity(partitions.len());
         if newest > 1 {
-            found = self.set_aside_unsupported(broker, &mut partitions).await;
+            found.extend(self.set_aside_unsupported(broker, &mut partitions).await);
             if partitions.is_empty() {
                 return found;
             }
@@ -220,14 +224,23 @@ impl Client {
         match answered {
             Ok(answer) => {
                 let topics = answer.response.topics;
-                let mut results: BTreeMap<_, _> =
-                    by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).collect_map();
+                let mut results =
+                    by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).peekable();
+                // Most brokers keep the order of the request.
+                let mut unordered = BTreeMap::new();
                 for (partition, _) in partitions {
-                    let result = match results.remove(&partition) {
+                    let result = results
+                        .next_if(|(next, _)| *next == partition)
+                        .map(|(_, result)| result)
+                        .or_else(|| {
+                            unordered.extend(&mut results);
+                            unordered.remove(&partition)
+                        });
+                    let result = match result {
                         Some(result) => found_offset(&partition, &result),
                         None => Err(refused(&partition, ErrorCode::UNKNOWN_SERVER_ERROR)),
                     };
-                    found.insert(partition, result);
+                    found.push((partition, result));
                 }
             }
             Err(error) => {
@@ -241,7 +254,7 @@ impl Client {
                         true => Error::Records { what, reason: reason.clone() },
                         false => Error::broker(what, code, Some(&reason)),
                     };
-                    found.insert(partition, Err(refusal));
+                    found.push((partition, Err(refusal)));
                 }
             }
         }

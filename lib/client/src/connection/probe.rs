@@ -165,7 +165,7 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
         format!("cluster {id}, {}", counted(metadata.brokers.len(), "broker"))
     })?;
     let mut cluster = ClusterView::default();
-    cluster.update(&metadata, false);
+    cluster.update(metadata, false);
     probe.cluster = Some(cluster);
     Some(())
 }

@@ -143,6 +143,9 @@ impl Reservation {
     pub fn push(&mut self, record: NewRecord) -> Delivery {
         let (ticket, delivery) = self.results.channel(self.records.len());
         self.used_bytes += record.size();
+        if self.records.is_empty() {
+            self.records.reserve_exact(self.share.num_permits() / self.used_bytes.max(1));
+        }
         self.records.push(PendingRecord { record, ticket, since: self.since });
         delivery
     }
@@ -182,9 +185,7 @@ impl Producer {
 
     /// Passes a record to the producer. Waits while the buffer is full.
     pub async fn send(&self, record: NewRecord) -> Result<Delivery, Error> {
-        let mut reservation = self.reserve(record.size()).await?;
-        reservation.records.reserve_exact(1);
-        Ok(reservation.push(record))
+        Ok(self.reserve(record.size()).await?.push(record))
     }
 
     /// Waits for room in the buffer. For many small records, this is much faster than [`Producer::send`].

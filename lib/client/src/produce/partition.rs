@@ -232,16 +232,17 @@ impl PartitionQueue {
         }
         let max_bytes = self.max_bytes.unwrap_or(usize::MAX).min(rules.max_bytes).min(rules.fitting_bytes);
         let mut builder = builder(rules.codec, self.sequence_at(self.batches.len()), rules.is_transactional);
-        let mut tickets = Vec::new();
-        while let Some(next) = self.waiting.front() {
-            if !builder.is_empty() && builder.size() + next.record.size() > max_bytes {
+        let mut count = 0;
+        for PendingRecord { record, .. } in &self.waiting {
+            let size = record.size();
+            if !builder.is_empty() && builder.size() + size > max_bytes {
                 break;
             }
-            let Some(PendingRecord { record, ticket, .. }) = self.waiting.pop_front() else { break };
-            self.waiting_bytes = self.waiting_bytes.saturating_sub(record.size());
-            append(&mut builder, &record, rules.wall_ms);
-            tickets.push(ticket);
+            self.waiting_bytes = self.waiting_bytes.saturating_sub(size);
+            append(&mut builder, record, rules.wall_ms);
+            count += 1;
         }
+        let tickets = self.waiting.drain(..count).map(|pending| pending.ticket).collect();
         self.oldest = (!self.waiting.is_empty()).then(Instant::now);
         let batch = Batch { bytes: builder.build(), receivers: Receivers::Records(tickets) };
         self.batches.push_back(QueuedBatch::new(batch, since));

@@ -102,7 +102,7 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
         let Ok(answer) = answer.decode() else {
             return Some(format!("broker {id} sent an invalid response"));
         };
-        let topics: Vec<Topic> = answer.topics.iter().filter_map(Topic::of).collect();
+        let topics: Vec<Topic> = answer.topics.into_iter().filter_map(Topic::of).collect();
         match topics.iter().map(|topic| under_replicated(topic, added)).sum::<usize>() {
             0 => known.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
             behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),

@@ -160,7 +160,7 @@ async fn is_current(client: &Client, broker: NodeId, committed: Option<Offset>) 
 
 async fn topics_of(client: &Client, broker: NodeId) -> Result<Vec<Topic>, Error> {
     let metadata = client.metadata_bytes(Route::Broker(broker), Topics::All).await?.decode()?;
-    Ok(metadata.topics.iter().filter_map(Topic::of).collect())
+    Ok(metadata.topics.into_iter().filter_map(Topic::of).collect())
 }
 
 /// Quorum with the voters that are known to be running.

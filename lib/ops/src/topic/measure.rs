@@ -51,7 +51,7 @@ pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetS
     let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
         Some((partition, found.ok()?.offset?))
     };
-    found.into_iter().filter_map(known).collect_map()
+    found.into_iter().filter_map(known).collect()
 }
 
 /// Start and end offsets of partitions.

@@ -199,6 +199,8 @@ impl<'a> Splitter<'a> {
     fn other_encoding(&self, bytes: &[u8]) -> Option<OtherEncoding> {
         match self.cut {
             _ if !self.is_utf8_so_far => None,
+            // Without an early exit, the compiler tests many bytes at once.
+            _ if bytes.iter().fold(true, |is_ascii, byte| is_ascii & matches!(byte, 1..=0x7f)) => None,
             _ if std::str::from_utf8(bytes).is_err() => Some(OtherEncoding::InvalidBytes),
             Cut::Delimiter(end) if !end.contains(&0) && bytes.contains(&0) => Some(OtherEncoding::NulBytes),
             _ => None,

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::BytesMut;
 use kr_client::{Header, NewRecord};
 use kr_registry::files::LocalSchema;
 use kr_registry::{Registry, Version};
@@ -15,6 +15,9 @@ use kr_schema::{DataError, Format, JsonStyle, Message, Schema, SchemaError, Sche
 
 use super::decoded::{Fields, RecordField};
 use super::name::NamedSchema;
+
+/// Size of the memory that consecutive fields share.
+const SHARED_BYTES: usize = 32 * 1024;
 
 /// Place of the schema id in a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,6 +117,10 @@ pub struct RecordEncoder {
     options: EncoderOptions,
     by_id: BTreeMap<(RecordField, Arc<str>, SchemaId), NamedSchema>,
     by_topic: Fields<BTreeMap<Arc<str>, Option<NamedSchema>>>,
+    /// Buffer for one field.
+    scratch: Vec<u8>,
+    /// Memory that consecutive fields share, which saves an allocation for each.
+    copies: BytesMut,
 }
 
 impl RecordEncoder {
@@ -173,10 +180,11 @@ impl RecordEncoder {
             record.headers.retain(|header| header.key != field.header());
             let usual = if record.headers.len() < count { IdPlace::Header } else { IdPlace::Prefix };
             let invalid = |error| EncodeError::Data(field, error);
-            let mut encoded = Vec::with_capacity(json.len());
+            let encoded = &mut self.scratch;
+            encoded.clear();
             match (self.options.place.unwrap_or(usual), named.id) {
                 (IdPlace::Prefix, Some(id)) => {
-                    named.schema.write_frame(id, &message, &mut encoded).map_err(invalid)?
+                    named.schema.write_frame(id, &message, encoded).map_err(invalid)?
                 }
                 (IdPlace::Header, Some(id)) => {
                     let mut frame = Vec::new();
@@ -193,12 +201,16 @@ impl RecordEncoder {
             }
             match mark {
                 Some(FieldMark::Decoded { id, .. }) if *id == named.id => {
-                    named.schema.encode_again(json, &message, style, &mut encoded).map_err(invalid)?
+                    named.schema.encode_again(json, &message, style, encoded).map_err(invalid)?
                 }
-                Some(_) => named.schema.encode(json, &message, style, &mut encoded).map_err(invalid)?,
-                None => encode_text(&named.schema, field, json, (&message, style), &mut encoded)?,
+                Some(_) => named.schema.encode(json, &message, style, encoded).map_err(invalid)?,
+                None => encode_text(&named.schema, field, json, (&message, style), encoded)?,
             }
-            *json = Bytes::from(encoded);
+            if self.copies.capacity() < encoded.len() {
+                self.copies = BytesMut::with_capacity(encoded.len().max(SHARED_BYTES));
+            }
+            self.copies.extend_from_slice(encoded);
+            *json = self.copies.split().freeze();
         }
         Ok(())
     }

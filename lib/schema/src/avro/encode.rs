@@ -265,12 +265,19 @@ impl Encoder<'_> {
     }
 
     fn record(&mut self, record: &Record, json: Json<'_>, depth: usize) -> Result<(), DataError> {
-        let mut values = vec![None; record.fields.len()];
-        for (index, member) in json.members()?.enumerate() {
+        let (mut few, mut many) = ([None; 16], Vec::new());
+        let values = few.get_mut(..record.fields.len()).unwrap_or_else(|| {
+            many.resize(record.fields.len(), None);
+            &mut many
+        });
+        let mut members = json.members()?;
+        // Most input has the order of the schema.
+        for (field, value) in record.fields.iter().zip(&mut *values) {
+            *value = members.next_if(field.key.as_ref());
+        }
+        for member in members {
             let (key, value) = member?;
-            // Most input has the order of the schema.
-            let is_in_order = record.fields.get(index).is_some_and(|field| field.name == key);
-            let error = match if is_in_order { Some(&index) } else { record.positions.get(&*key) } {
+            let error = match record.positions.get(&*key) {
                 Some(position) if values[*position].replace(value).is_none() => continue,
                 None if self.spelling == Spelling::Default => continue,
                 Some(_) => return Err(DataError::set_twice(&key)),
@@ -282,7 +289,7 @@ impl Encoder<'_> {
             return Err(error.in_field(&key));
         }
         for (field, value) in record.fields.iter().zip(values) {
-            match (value, &field.default) {
+            match (*value, &field.default) {
                 (Some(value), _) => self.value(field.type_id, value, depth),
                 (None, Some(default)) => self.default(field.type_id, Json(default), depth),
                 (None, None) => Err(DataError::new("it is missing and has no default")),
