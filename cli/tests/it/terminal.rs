@@ -334,13 +334,16 @@ fn recording_contains_the_frames_that_were_displayed() {
     // Declared after the terminal, which owns the home directory, so that the cluster is stopped before the directory
     // is removed.
     let _cluster = DevCluster(terminal.home.path().to_owned());
-    terminal.wait_text("from the metadata log");
+    terminal.wait_text("LIVE");
+    // Events from before the start show that the screen follows the metadata log.
+    terminal.write("7");
+    terminal.wait_text("UNFENCE");
     terminal.write("5");
     terminal.wait_text("orders");
     kr(terminal.home.path(), &["dev", "kill", "2"]);
     terminal.wait_text("URP !");
     terminal.write("7");
-    terminal.wait_text("FENCE");
+    terminal.wait_text(" FENCE");
     let count = terminal.output.0.lock().unwrap().frames.len();
     terminal.wait("more frames", |output| output.frames.len() >= count + 10);
     terminal.write("q");
