@@ -18,6 +18,7 @@ pub mod convert;
 pub mod folder;
 mod java;
 pub mod model;
+mod parallel;
 pub mod password;
 pub mod phase;
 pub mod runbook;

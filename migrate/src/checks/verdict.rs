@@ -14,6 +14,7 @@ use super::software::Software;
 use super::{Answer, Check, Facts, Finding, Input, all};
 use crate::config::Stage;
 use crate::folder::{PhaseFile, of_stages};
+use crate::parallel;
 use crate::source::log_facts::LogFacts;
 use crate::timeline::Step;
 
@@ -61,8 +62,11 @@ impl Verdict {
     pub fn of_checks(facts: &Facts<'_>, checks: impl Iterator<Item = &'static Check>) -> Self {
         let unread = facts.zookeeper.iter().flat_map(|(tree, _)| tree.unreadable()).cloned().collect();
         let mut verdict = Self { unread, ..Self::default() };
-        for check in checks {
-            match check.rule.run(facts) {
+        let threads = facts.zookeeper.map_or(1, |(tree, _)| parallel::threads_for(tree));
+        for (check, answer) in
+            parallel::map(threads, &Vec::from_iter(checks), |check| (*check, check.rule.run(facts)))
+        {
+            match answer {
                 Answer::Missing(missing) => verdict.skipped.push(Skipped { check, missing }),
                 Answer::Checked(symptoms) => verdict.findings.extend(symptoms.into_iter().map(|symptom| {
                     let waiver = facts.waivers.iter().find(|waiver| waiver.accepts(check.id, &symptom));

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_collections::CollectMap as _;
 
+use crate::parallel;
 use crate::tree::{Node, Tree};
 
 /// Problem of a ZooKeeper node that Kafka cannot read or migrate.
@@ -30,15 +31,16 @@ pub(super) fn optional<T>(
 }
 
 /// Reads the children of a node by their names.
-pub(super) fn children<T>(
+pub(super) fn children<T: Send + Sync>(
     tree: &Tree,
     parent: &str,
-    read: impl Fn(&Node, &str) -> Result<T, String>,
+    read: impl Fn(&Node, &str) -> Result<T, String> + Sync,
 ) -> BTreeMap<String, Read<T>> {
     let child = |name: &str| {
         let path = format!("{parent}/{name}");
         let read = optional(tree, &path, |node| read(node, &path)).expect("it was listed");
         (name.to_owned(), read)
     };
-    tree.children(parent).map(child).collect_map()
+    let names = Vec::from_iter(tree.children(parent));
+    parallel::map(parallel::threads_for(tree), &names, |name| child(name)).collect_map()
 }
