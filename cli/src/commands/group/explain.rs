@@ -220,7 +220,7 @@ async fn causes_in_cluster(
     let groups: Vec<_> = cases
         .iter()
         .map(GroupEvidence::summary)
-        .filter(|group| group.problem.is_some())
+        .filter(|group| group.problem.is_some() || group.lag().exact().is_none())
         .map(Arc::new)
         .collect();
     let is_outage = |error: &Error| {
