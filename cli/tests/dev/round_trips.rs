@@ -121,8 +121,8 @@ fn everyday_commands_send_independent_requests_together() {
     let user = User::new();
     let up = user.item(&words("dev up -d --ephemeral --port 0 --topic orders:6"));
     let brokers: Vec<&str> = up["bootstrap_servers"].as_str().unwrap().split(',').collect();
-    // Recent records would make `kr doctor` watch the group for some seconds.
-    user.produce_with(&["orders", "-T", "-1h"], 0..100);
+    // Records that have only just arrived would make `kr doctor` watch the group for some seconds.
+    user.produce_with(&["orders", "-T", "-15s"], 0..100);
     user.done(&words("consume orders -g billing --commit"));
     let mut counts = vec![Vec::new(); COMMANDS.len()];
     for _ in 0..RUNS_MAX {

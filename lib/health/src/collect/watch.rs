@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::groups::{RecordLookup, add_group_facts, group_positions, offsets, read_next_records};
 use crate::group::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupSummary, is_rebalancing,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupProblem, GroupSummary, Since, is_rebalancing,
     needs_third_observation, rarely_committed_within_ms,
 };
 
@@ -31,6 +31,8 @@ const INTERVAL: Duration = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_ab
 const BATCH: usize = 1_000;
 /// Period in which a write makes the lag of a group without members count as growing.
 const WRITTEN_WITHIN_MS: i64 = 60_000;
+/// The same while its unread records are too new for an alarm. A command should not wait because of a single burst.
+const JUST_WRITTEN_MS: i64 = 10_000;
 
 /// Observations of groups by one command.
 pub struct GroupSurvey<'a> {
@@ -73,13 +75,20 @@ impl<'a> GroupSurvey<'a> {
         let (mut summaries, mut suspects) = (Vec::new(), Vec::new());
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
-            let lookups = recent_lookups(&seen);
+            let lookups = lookups_at(seen.iter(), recent_ms);
+            let latest = lookups_at(seen.iter().filter(|seen| seen.group.members.is_empty()), |seen| {
+                seen.at_ms - JUST_WRITTEN_MS
+            });
             let mut stopped: Vec<_> = seen.iter_mut().filter(|seen| seen.group.members.is_empty()).collect();
-            let (recent, ()) = tokio::join!(
+            let (recent, latest, ()) = tokio::join!(
                 self.first_offsets(&lookups),
+                self.first_offsets(&latest),
                 read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
             );
-            suspects.extend(seen.extract_if(.., |seen| is_suspect(seen, &recent[&recent_ms(seen)])));
+            suspects.extend(seen.extract_if(.., |seen| match is_new_backlog(seen) {
+                true => is_suspect(seen, &latest[&(seen.at_ms - JUST_WRITTEN_MS)]),
+                false => is_suspect(seen, &recent[&recent_ms(seen)]),
+            }));
             let mut cases: Vec<_> = seen
                 .into_iter()
                 .map(|seen| GroupEvidence {
@@ -205,12 +214,23 @@ fn recent_ms(seen: &GroupObservation) -> i64 {
     }
 }
 
-/// Returns the partitions with lag, by the [`recent_ms`] of their groups.
-fn recent_lookups(all: &[GroupObservation]) -> BTreeMap<i64, BTreeSet<TopicPartition>> {
+/// Returns true if a group has no members, and all its unread records are known to be too new for an alarm.
+fn is_new_backlog(seen: &GroupObservation) -> bool {
+    let oldest = Since::earliest(seen.positions.keys().filter_map(|at| seen.unread_since(at)));
+    seen.group.members.is_empty()
+        && oldest
+            .is_some_and(|oldest| oldest.is_exact && seen.at_ms - oldest.at_ms < GroupProblem::ALARM_AFTER_MS)
+}
+
+/// Returns the partitions with lag, by a time that depends on their group.
+fn lookups_at<'a>(
+    all: impl Iterator<Item = &'a GroupObservation>,
+    time_ms: fn(&GroupObservation) -> i64,
+) -> BTreeMap<i64, BTreeSet<TopicPartition>> {
     let mut lookups = BTreeMap::<_, BTreeSet<_>>::new();
     for seen in all {
         let lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
-        lookups.entry(recent_ms(seen)).or_default().extend(lagging.map(|(partition, _)| partition.clone()));
+        lookups.entry(time_ms(seen)).or_default().extend(lagging.map(|(partition, _)| partition.clone()));
     }
     lookups
 }
