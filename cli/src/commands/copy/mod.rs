@@ -176,7 +176,13 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
         return show(args, report, context);
     }
     if let Some(path) = &args.to_archive {
-        return to_archive(args, source, Some(path.as_path()).filter(|path| *path != "-"), context).await;
+        return to_archive(
+            args,
+            source,
+            Some(path.as_path()).filter(|path| path.as_os_str() != "-"),
+            context,
+        )
+        .await;
     }
     if args.from.is_some() || args.to.is_some() {
         let name = args.from.as_deref().unwrap_or("the source");
@@ -200,7 +206,7 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
         )
         .hint("leave out --from or --to for the side that they describe, or store them in its context"));
     }
-    if args.to_archive.as_deref().is_some_and(|path| path == "-") {
+    if args.to_archive.as_deref().is_some_and(|path| path.as_os_str() == "-") {
         let problem = match () {
             () if args.verify => "--verify needs an archive in a file",
             () if args.change.dry_run => return Ok(()),

@@ -141,10 +141,10 @@ async fn of_archive(
     selection: Selection,
     context: &mut Context,
 ) -> Result<Source, CliError> {
-    if path == "-" && context.io.stdin_is_terminal {
+    if path.as_os_str() == "-" && context.io.stdin_is_terminal {
         return Err(CliError::usage("an archive is not read from a terminal").hint("use --from-archive FILE"));
     }
-    let name = if path == "-" { "standard input".to_owned() } else { path.display().to_string() };
+    let name = if path.as_os_str() == "-" { "standard input".to_owned() } else { path.display().to_string() };
     let file = regular_file(path, context).await;
     let file = file.map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
     let archive = match args.salvage || args.list {
@@ -175,7 +175,7 @@ async fn of_archive(
 
 /// Opens an archive. A pipe is first saved to a temporary file, so that it is checked before the target changes.
 async fn regular_file(path: &Path, context: &mut Context) -> io::Result<File> {
-    let mut pipe: Box<dyn io::Read + Send> = match path == "-" {
+    let mut pipe: Box<dyn io::Read + Send> = match path.as_os_str() == "-" {
         true => context.io.stdin.take().ok_or_else(|| io::Error::other("it is already in use"))?,
         false if path.metadata()?.is_file() => return File::open(path),
         false => Box::new(File::open(path)?),
