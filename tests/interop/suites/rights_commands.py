@@ -68,6 +68,7 @@ controller list
 decode __consumer_offsets
 diff {user} admin
 doctor
+explain orders
 export --section {sections}
 feature check --to 4.4
 feature list
@@ -75,7 +76,7 @@ group config get billing
 group describe billing
 group describe --all-groups
 group explain billing --between 10ms
-group export billing
+offset export billing
 group lag
 group lag billing
 group lag billing --time
@@ -119,7 +120,7 @@ topic describe --regex .*s
 topic groups orders
 topic list
 topic list --at-min-isr
-topic offsets orders
+offset list orders
 topic producers orders
 txn describe hr-import
 txn describe import
@@ -163,7 +164,9 @@ group create new -t orders --to earliest
 group delete billing
 group internal-topics delete billing
 group member remove billing --all
-group offsets delete billing -t orders
+offset delete billing -t orders
+offset import {offsets} billing
+offset reset billing -t orders --to latest
 group reset billing --all-topics --to earliest
 logdir move spare-0@1:{directory}
 partition leaders elect orders-0 --preferred

@@ -143,13 +143,15 @@ class PartialRights(unittest.TestCase):
         cls.kr("broker config set 1 log.cleaner.backoff.ms=16000 --yes")
         cls.kr("client-metrics set latency --interval 9s --yes")
         cls.kr("quota set --user consumer consumer_byte_rate=500000000 --yes")
-        cls.words["change"] = cls.items("undo list")[0]["id"]
+        cls.words["change"] = cls.items("undo list")[-1]["id"]
         cls.words["token"] = cls.items("token create --yes")[0]["id"]
         used = next(row["dir"] for row in cls.items("logdir describe 1") if row["topic"] == "spare")
         cls.words["directory"] = next(path for path in cls.cluster.home.glob("node-1/data-*") if str(path) != used)
         cls.words["sections"] = "topics,quotas,users"
         cls.words["file"] = cls.cluster.home / "cluster.yaml"
         cls.words["file"].write_text("topics: [{name: declared, partitions: 1}, {name: spare, configs: {}}]")
+        cls.words["offsets"] = cls.cluster.home / "offsets.csv"
+        cls.words["offsets"].write_text("orders,0,1\n")
         cls.words["plan"] = cls.cluster.home / "plan.json"
         cls.words["plan"].write_text('{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1]}]}')
 
