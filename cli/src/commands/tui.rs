@@ -39,6 +39,7 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         return Err(CliError::usage("`kr tui` needs a terminal for input and output")
             .hint("without a terminal, use `kr watch` for events and `kr doctor` for problems"));
     }
+    kr_devcluster::release_unused_memory();
     let show = match recording {
         Some(recording) => recording.show(args.speed)?,
         None => {

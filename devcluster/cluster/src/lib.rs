@@ -58,6 +58,7 @@ pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeE
 pub use crate::os::detach::{leave_session, release_stdout};
 pub use crate::os::open_files::{TooFew, raise_low_file_limit};
 pub use crate::os::ports::PortError;
+pub use crate::os::release_unused_memory;
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{is_deployment_property, too_few_brokers, without_effect};

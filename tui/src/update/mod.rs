@@ -721,7 +721,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     };
     let is_wide = layout.main.width >= 100;
     focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
-        || (is_wide && (shows("size") || shows("disk")));
+        || (is_wide && !model.list().rows.is_empty() && (shows("size") || shows("disk")));
     // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
     // problem.
     focus.moves = true;

@@ -236,6 +236,10 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (Data
                 let tones = columns.iter().map(|(column, _)| (column.tone)(cluster, *row));
                 std::cmp::Reverse(tones.filter(|tone| matches!(tone, Tone::Warn | Tone::Bad)).max())
             };
+            // A cluster can have thousands of groups, and few of them compete for the first rows.
+            rows.retain(|row| {
+                screen != Screen::Groups || (row.0 as usize) < room || !cluster.is_group_calm(row.0 as usize)
+            });
             rows.sort_by_cached_key(severity);
             format!("{} more on page {}", format::count(more as i64), screen as usize + 1)
         }

@@ -58,6 +58,7 @@ pub(super) async fn run(
     };
     let socket = TcpListener::bind(address).map_err(failed)?;
     context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
+    kr_devcluster::release_unused_memory();
     let exporter = Arc::new(Exporter::default());
     let (sender, mut updates) = mpsc::channel(256);
     let (commands, received) = mpsc::unbounded_channel();

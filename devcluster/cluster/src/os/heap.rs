@@ -1,4 +1,4 @@
-//! Returns free heap memory and unused pages of the program to the system while the cluster is idle.
+//! Returns free heap memory and unused pages of the program to the system.
 //!
 //! glibc keeps the memory of freed requests and batches, which is more than 100 MB after a load. Other allocators are
 //! left alone.
@@ -33,6 +33,8 @@ const MAPPED_BYTES: c_int = 32 << 20;
 
 /// Interval between two checks of the CPU time.
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Interval of [`trim_regularly`].
+const REGULAR_INTERVAL: Duration = Duration::from_secs(20);
 /// CPU time per interval, in microseconds, below which the process is idle. A busy one would need the memory again.
 const IDLE_CPU_MICROS: c_long = 100_000;
 
@@ -53,6 +55,17 @@ pub(crate) async fn trim_when_idle<T>(cluster: Weak<T>) {
         if idle_intervals == 1 {
             unmap_program();
         }
+    }
+}
+
+/// Releases free memory regularly, for a process that is never idle.
+pub(crate) async fn trim_regularly() {
+    mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
+    tokio::time::sleep(REGULAR_INTERVAL).await;
+    unmap_program();
+    loop {
+        malloc_trim(0);
+        tokio::time::sleep(REGULAR_INTERVAL).await;
     }
 }
 

@@ -6,3 +6,9 @@ pub(crate) mod heap;
 mod holder;
 pub(crate) mod open_files;
 pub(crate) mod ports;
+
+/// Starts a task that returns unused memory to the system, for commands that run for days.
+pub fn release_unused_memory() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    tokio::spawn(heap::trim_regularly());
+}

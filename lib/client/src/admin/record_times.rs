@@ -30,7 +30,7 @@ const PARTITIONS_PER_FETCH: usize = 512;
 const ROUNDS: usize = 12;
 
 /// Offset and timestamp of a record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct RecordTime {
     /// Requested offset, or the next one with a readable record.
     pub offset: Offset,

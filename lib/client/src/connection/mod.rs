@@ -556,13 +556,20 @@ where
     let mut begun: Option<Instant> = None;
     let failure = loop {
         match frames.next_frame() {
-            Ok(Some(frame)) => match shared.answer(frame) {
-                Ok(()) => {
-                    begun = None;
-                    continue;
+            Ok(Some(frame)) => {
+                // The memory of large responses is kept only while they continue.
+                if frame.len() < READ_BYTES
+                    && frames.buffer().is_empty()
+                    && frames.buffer().capacity() > READ_BYTES
+                {
+                    drop(std::mem::take(frames.buffer()));
                 }
-                Err(reason) => break Failure::InvalidResponse(reason),
-            },
+                if let Err(reason) = shared.answer(frame) {
+                    break Failure::InvalidResponse(reason);
+                }
+                begun = None;
+                continue;
+            }
             Ok(None) if frames.buffer().is_empty() => {}
             Ok(None) => {
                 let after = begun.get_or_insert_with(Instant::now).elapsed();

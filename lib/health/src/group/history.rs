@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use kr_client::admin::{CommittedOffset, GroupDescription, LogRange, Position, TopicPartition};
+use kr_client::admin::GroupDescription;
 use kr_collections::CollectMap as _;
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::ids::NodeId;
 
+use super::packed::{PackedList, PackedObservation};
 use super::{
     COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupTimes, PartitionTimes, is_rebalancing,
     needs_third_observation, rarely_committed_within_ms,
@@ -23,60 +24,13 @@ const COMMIT_WAIT_MAX_MS: i64 = 75_000;
 /// Number of earlier observations to keep. The newest may be too recent for a comparison, which needs two.
 const CHECKPOINTS: usize = 3;
 
-/// Observation without its times, in a tenth of the memory. A screen keeps several for each of thousands of groups.
-#[derive(Debug)]
-struct PackedObservation {
-    at_ms: i64,
-    /// Description without assignments, which only the newest observation needs.
-    group: GroupDescription,
-    /// Committed offset, start, stable end, end, and the lag that the broker counts; -1 if absent.
-    positions: Box<[(TopicPartition, [i64; 5])]>,
-}
-
-impl PackedObservation {
-    fn of(seen: &GroupObservation) -> Self {
-        let mut group = GroupDescription { topology: None, ..seen.group.clone() };
-        for member in &mut group.members {
-            (member.topics, member.assignment, member.target, member.tasks) = Default::default();
-        }
-        let pack = |(partition, at): (&TopicPartition, &Position)| {
-            let counted = at.committed.as_ref().and_then(|committed| committed.lag).map(Offset);
-            (
-                partition.clone(),
-                [at.offset(), at.log.start, at.log.stable_end, at.log.end, counted].map(Offset::to_wire),
-            )
-        };
-        Self { at_ms: seen.at_ms, group, positions: seen.positions.iter().map(pack).collect() }
-    }
-
-    fn unpack(&self) -> GroupObservation {
-        let unpack = |(partition, offsets): &(TopicPartition, [i64; 5])| {
-            let [committed, start, stable_end, end, counted] = offsets.map(Offset::from_wire);
-            let committed = committed.map(|offset| CommittedOffset {
-                lag: counted.map(|lag| lag.0),
-                offset,
-                leader_epoch: None,
-                metadata: Default::default(),
-            });
-            (partition.clone(), Position { committed, log: LogRange { start, end, stable_end } })
-        };
-        let positions = self.positions.iter().map(unpack).collect_map();
-        GroupObservation {
-            at_ms: self.at_ms,
-            group: self.group.clone(),
-            positions,
-            times: GroupTimes::default(),
-        }
-    }
-}
-
 /// Recent observations of a group; cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct GroupHistory {
     latest: Option<Arc<PackedObservation>>,
     /// Times of the latest observation. Those of its partitions are separate, in the order of the positions.
     times: GroupTimes,
-    partition_times: Arc<[PartitionTimes]>,
+    partition_times: Option<PackedList<PartitionTimes>>,
     /// Observations that are at least one commit apart, oldest first.
     checkpoints: VecDeque<Arc<PackedObservation>>,
     /// Time for which records waited for the last commit.
@@ -93,7 +47,7 @@ impl GroupHistory {
 
     /// Returns the number of consumed partitions.
     pub fn partitions(&self) -> Option<usize> {
-        self.latest.as_ref().map(|latest| latest.positions.len())
+        self.latest.as_ref().map(|latest| latest.partitions)
     }
 
     /// Returns true if the group is rebalancing or has just done so.
@@ -108,7 +62,7 @@ impl GroupHistory {
         let latest =
             self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
         let partitions =
-            latest.positions.keys().cloned().zip(self.partition_times.iter().cloned()).collect_map();
+            latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect_map();
         Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
     }
 
@@ -118,9 +72,10 @@ impl GroupHistory {
             Some(previous) => self.learn_waits(&previous, &seen),
             None => *self = Self::default(),
         }
-        let (packed, step_ms) = (Arc::new(PackedObservation::of(&seen)), self.step_ms(&seen.group));
+        let (packed, step_ms) =
+            (Arc::new(PackedObservation::of(&seen, self.latest.as_deref())), self.step_ms(&seen.group));
         let partitions = std::mem::take(&mut seen.times.partitions);
-        (self.times, self.partition_times) = (seen.times.clone(), partitions.values().cloned().collect());
+        (self.times, self.partition_times) = (seen.times.clone(), Some(PackedList::of(partitions.values())));
         seen.times.partitions = partitions;
         let is_due = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
         let mut due =

@@ -13,6 +13,7 @@ pub(crate) mod evidence;
 mod finding;
 mod findings;
 mod history;
+mod packed;
 pub(crate) mod progress;
 mod rebalance;
 mod retention;

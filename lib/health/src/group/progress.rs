@@ -110,7 +110,10 @@ fn was_paused(case: &GroupEvidence) -> bool {
 }
 
 fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'_>> {
-    if case.seconds() == 0 || was_paused(case) {
+    if case.seconds() == 0
+        || was_paused(case)
+        || !case.second.positions.keys().any(|at| had_unread_records(case, at))
+    {
         return Vec::new();
     }
     let (seen, assigned) = (&case.second, case.second.assigned());
@@ -159,6 +162,9 @@ pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
 
 /// Describes the partitions that the group reads at this pace while their lag grows. Also returns their owners.
 fn growing(case: &GroupEvidence, pace: Pace) -> (Vec<String>, Vec<&GroupMember>) {
+    if case.second.total().exact() == Some(0) {
+        return Default::default();
+    }
     let (assigned, mut slow) = (case.second.assigned(), Vec::new());
     let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0 && !was_paused(case));
     let describe = |partition: &TopicPartition| {

@@ -48,7 +48,7 @@ impl Since {
 }
 
 /// Member to which a partition is assigned.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionOwner {
     /// Member id.
     pub member: String,
@@ -59,7 +59,7 @@ pub struct PartitionOwner {
 }
 
 /// Result of reading the first record that a group has not read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NextRecord {
     /// The record exists.
     Found(RecordTime),
@@ -75,7 +75,7 @@ pub enum NextRecord {
 }
 
 /// Start times in one partition.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionTimes {
     /// Owners. Only a share group has more than one.
     pub owners: Vec<PartitionOwner>,

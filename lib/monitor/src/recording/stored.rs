@@ -123,7 +123,7 @@ mod tests {
         GroupReport, HiddenLists, PartitionReport, ReportedFinding, ReportedOwner, Search, UnknownReason,
     };
     use crate::state::GroupAnalysis;
-    use crate::state::diagnosis::{CachedCauses, Diagnosis, Watched};
+    use crate::state::diagnosis::{Derived, Diagnosis, Watched};
 
     /// Entries with random values in the format of release 0.1. Together they contain every field and every variant.
     const ENTRIES: &[u8] = include_bytes!("testdata/entries-0.1.bin");
@@ -132,9 +132,9 @@ mod tests {
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
         let unrecorded = format!(
-            ", watched: {:?}, cached_causes: {:?}, unrecorded: {:?}",
+            ", watched: {:?}, derived: {:?}, unrecorded: {:?}",
             Watched::default(),
-            CachedCauses::default(),
+            Derived::default(),
             Unrecorded::default()
         );
         while !input.is_empty() {

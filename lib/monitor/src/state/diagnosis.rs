@@ -34,14 +34,26 @@ pub struct Watched {
 
 type ObservedNodes = ObservedValue<(NodeFacts, Option<UnknownReason>)>;
 
-/// Result of the diagnosis. It is derived, so it does not affect whether two snapshots are equal.
+/// Results that are computed on first use. They are derived, so they do not affect whether two snapshots are equal.
 #[derive(Clone, Debug, Default)]
-pub struct CachedCauses(pub(super) OnceLock<Arc<[Cause]>>);
+pub struct Derived {
+    pub(super) causes: OnceLock<Arc<[Cause]>>,
+    /// Shared with the clones that are drawn, so that only the first of them computes it.
+    pub(super) groups: Arc<OnceLock<GroupOverview>>,
+}
 
-impl PartialEq for CachedCauses {
+/// Facts that need a look at every listed group.
+#[derive(Debug, Default)]
+pub(super) struct GroupOverview {
+    pub(super) unmeasured: usize,
+    /// Result of [`super::ClusterState::is_group_calm`] for each group.
+    pub(super) calm: Vec<bool>,
+}
+
+impl PartialEq for Derived {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for CachedCauses {}
+impl Eq for Derived {}

@@ -1,7 +1,9 @@
 //! Parts of the cluster that could not be examined.
 
+use kr_health::GroupVerdict::{CaughtUp, Empty, Measuring, Working};
+
 use super::ClusterState;
-use super::diagnosis::Diagnosis;
+use super::diagnosis::{Diagnosis, GroupOverview};
 use crate::format::counted;
 
 impl ClusterState {
@@ -22,11 +24,32 @@ impl ClusterState {
 
     /// Returns the number of listed groups without a current measurement.
     pub fn unmeasured_groups(&self) -> usize {
-        let is_measured = |id: &str| {
-            self.group_summary(id).is_some()
-                || self.group_track(id).is_some_and(|track| track.latest.value.offsets.is_ok())
-        };
-        self.groups.iter().flat_map(|seen| &seen.value.0).filter(|group| !is_measured(&group.id)).count()
+        self.group_overview().unmeasured
+    }
+
+    /// Returns true if the group at this index of the list is measured, and nothing about it needs attention.
+    pub fn is_group_calm(&self, index: usize) -> bool {
+        self.group_overview().calm.get(index) == Some(&true)
+    }
+
+    fn group_overview(&self) -> &GroupOverview {
+        self.derived.groups.get_or_init(|| {
+            let mut overview = GroupOverview::default();
+            for group in self.groups.iter().flat_map(|seen| &seen.value.0) {
+                let (summary, track) = (self.group_summary(&group.id), self.group_track(&group.id));
+                let is_measured =
+                    summary.is_some() || track.is_some_and(|track| track.latest.value.offsets.is_ok());
+                overview.unmeasured += usize::from(!is_measured);
+                let works = summary.is_some_and(|it| {
+                    it.stuck.is_none() && matches!(it.verdict, Working | CaughtUp | Empty | Measuring)
+                });
+                // Details can show a trend or a newer state.
+                overview.calm.push(
+                    works && track.is_none() && matches!(group.state.as_deref(), Some("Stable" | "Empty")),
+                );
+            }
+            overview
+        })
     }
 
     /// Says how many groups are not measured, if there are any.

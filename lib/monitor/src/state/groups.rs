@@ -163,6 +163,7 @@ impl ClusterState {
     }
 
     pub(super) fn observe_summaries(&mut self, summaries: Vec<Arc<GroupSummary>>) {
+        self.derived.groups = Arc::default();
         for summary in summaries {
             if self.diagnosis.undescribed.contains_key(&summary.id) {
                 self.diagnosis.undescribed.remove(&summary.id);
@@ -172,6 +173,7 @@ impl ClusterState {
     }
 
     pub(super) fn observe_group_list(&mut self, mut seen: ObservedValue<(Vec<Group>, Vec<UnknownReason>)>) {
+        self.derived.groups = Arc::default();
         seen.value.0.order_by(|a, b| a.id.cmp(&b.id));
         for group in &seen.value.0 {
             group.state.iter().for_each(|state| self.end_stuck_rebalance(&group.id, state));
@@ -184,6 +186,7 @@ impl ClusterState {
     }
 
     pub(super) fn observe_groups(&mut self, seen: ObservedValue<Vec<(GroupDetail, Option<GroupReport>)>>) {
+        self.derived.groups = Arc::default();
         for (detail, report) in seen.value {
             let id = detail.id.clone();
             self.end_stuck_rebalance(&id, &detail.state);
@@ -206,6 +209,7 @@ impl ClusterState {
 
     /// Records why groups could not be described. The reason stays until a group is described again.
     pub(super) fn observe_undescribed(&mut self, groups: Vec<(Arc<str>, UnknownReason)>) {
+        self.derived.groups = Arc::default();
         if !groups.is_empty() {
             self.diagnosis.undescribed.extend(groups);
             bound(&mut self.diagnosis.undescribed, ENDS_MAX, |_| Time::default());

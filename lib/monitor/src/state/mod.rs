@@ -44,7 +44,7 @@ use crate::snapshot::{
 };
 use crate::stored_as::ErrFirst;
 use age::OFFSETS_CURRENT;
-use diagnosis::{CachedCauses, Diagnosis, Watched};
+use diagnosis::{Derived, Diagnosis, Watched};
 use event_groups::EventGroup;
 use event_index::EventIndex;
 use health::Counts;
@@ -173,9 +173,9 @@ pub struct ClusterState {
     /// Results of the polls that cover all groups and nodes.
     #[serde(skip)]
     pub watched: Watched,
-    /// Result of [`ClusterState::causes`].
+    /// Cached results, such as that of [`ClusterState::causes`].
     #[serde(skip)]
-    pub cached_causes: CachedCauses,
+    pub derived: Derived,
     /// Data that recordings do not contain.
     #[serde(skip)]
     pub unrecorded: Unrecorded,
@@ -185,7 +185,7 @@ impl ClusterState {
     /// Sets the time and removes outdated failures.
     pub fn tick(&mut self, now: Time) {
         self.now = now;
-        self.cached_causes = CachedCauses::default();
+        self.derived = Derived::default();
         self.expire_failures(now);
     }
 

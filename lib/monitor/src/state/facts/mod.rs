@@ -15,7 +15,6 @@ use kr_health::{Cause, Data, Facts, diagnose};
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_wire::ids::{DirectoryId, parse_uuid_text};
 
-use super::diagnosis::CachedCauses;
 use super::{ClusterState, history};
 use crate::requests::Purpose;
 use crate::snapshot::{Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
@@ -30,7 +29,7 @@ const NODES_CURRENT: Duration = Duration::from_secs(120);
 impl ClusterState {
     /// Returns the causes of all problems, the most urgent first.
     pub fn causes(&self) -> &[Cause] {
-        self.cached_causes.0.get_or_init(|| diagnose(&self.facts()).into())
+        self.derived.causes.get_or_init(|| diagnose(&self.facts()).into())
     }
 
     /// Returns the causes that need attention.
@@ -42,7 +41,7 @@ impl ClusterState {
     /// Discards the diagnosis after an update, unless repeating it takes long.
     pub(super) fn outdate_causes(&mut self) {
         if self.counts.under_replicated + usize::try_from(self.led_by_silent()).unwrap_or(0) <= LARGE {
-            self.cached_causes = CachedCauses::default();
+            self.derived.causes.take();
         }
     }
 
