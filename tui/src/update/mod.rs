@@ -720,8 +720,10 @@ fn displayed_content(model: &Model) -> DisplayedContent {
             && column.is_some_and(|column| !list.hidden.contains(column.id))
     };
     let is_wide = layout.main.width >= 100;
+    // The Pulse page lists only unhealthy partitions.
+    let is_without_table = screen == Screen::Pulse && list.rows.is_empty();
     focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
-        || (is_wide && !model.list().rows.is_empty() && (shows("size") || shows("disk")));
+        || (is_wide && !is_without_table && (shows("size") || shows("disk")));
     // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
     // problem.
     focus.moves = true;
