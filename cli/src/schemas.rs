@@ -8,7 +8,6 @@
 //!
 //! The schemas describe the whole document and allow additional fields, because fields can be added within a version.
 
-use kr_collections::OrderBy as _;
 use kr_ops::report::Failure;
 use schemars::Schema;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
@@ -140,7 +139,7 @@ pub(crate) use published_as;
 /// Returns all registered item types, sorted by kind.
 pub fn all() -> Vec<&'static PublishedItem> {
     let mut all: Vec<&PublishedItem> = inventory::iter::<PublishedItem>.into_iter().collect();
-    all.order_by_key(|published| published.kind);
+    all.sort_by_key(|published| published.kind);
     all
 }
 

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 use ring::digest::{SHA256, digest};
@@ -68,7 +67,7 @@ pub fn fingerprint(content: &[u8]) -> String {
 
 /// Returns the fingerprint of each node's file.
 pub fn fingerprints(nodes: &[Properties]) -> Fingerprints {
-    nodes.iter().map(|node| (node.name.clone(), fingerprint(&node.text()))).collect_map()
+    nodes.iter().map(|node| (node.name.clone(), fingerprint(&node.text()))).collect()
 }
 
 /// Returns true if a broker's file or ZooKeeper shows that a migration is running or has ended.

@@ -10,7 +10,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -227,7 +226,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         ];
         fields.map(|(field, value)| (("delegation token", token.token_id.clone(), field.to_owned()), value))
     });
-    topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect_map()
+    topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect()
 }
 
 /// Describes the entity of a quota.

@@ -8,7 +8,6 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_health::{Cause, CauseKind, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
@@ -269,7 +268,7 @@ fn worst_partitions(cluster: &ClusterState) -> Vec<UnhealthyPartition> {
         let problems = summary.unhealthy().iter().filter(|(_, health)| health.is_problem());
         ill.extend(problems.map(|(number, health)| (*health, index, *number)));
     }
-    ill.order_by_key(|(health, index, number)| (std::cmp::Reverse(*health), *index, *number));
+    ill.sort_by_key(|(health, index, number)| (std::cmp::Reverse(*health), *index, *number));
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
     let row = |(health, index, number): (Health, usize, PartitionId)| {
         let topic_partition = TopicPartition::new(Arc::clone(&cluster.topics[index].columns.name), number);

@@ -22,7 +22,6 @@ use clap::Command;
 use clap_complete::engine::{PathCompleter, ValueCompleter as _};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCompleter, CompletionCandidate};
-use kr_collections::OrderBy as _;
 
 use crate::completion_scripts::VARIABLE;
 use crate::environment::Environment;
@@ -178,7 +177,7 @@ fn matching(kinds: &[Kind], current: &OsStr, typed: &TypedCommand) -> Vec<Comple
     }
     let mut names: Vec<String> = kinds.iter().flat_map(|kind| names::of(*kind, current, typed)).collect();
     names.retain(|name| name.starts_with(current) && is_operand(name) && !name.contains(is_unsafe));
-    names.order_by(String::cmp);
+    names.sort_by(String::cmp);
     names.dedup();
     names.into_iter().take(CANDIDATES_MAX).map(CompletionCandidate::new).chain(paths).collect()
 }

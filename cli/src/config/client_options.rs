@@ -2,7 +2,6 @@
 
 use kr_client::Options;
 use kr_client::options::{OptionsError, Secret, properties, registry};
-use kr_collections::CollectMap as _;
 use kr_ops::error::Kind;
 
 use super::paths::PathBase;
@@ -50,7 +49,7 @@ impl Config {
         let variables =
             lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
         if options.security.protocol().is_sasl() {
-            options.security.sasl_mut().aws.variables = variables.collect_map();
+            options.security.sasl_mut().aws.variables = variables.collect();
         }
         let unsupported = options.security.sasl().unsupported.iter();
         let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
-use kr_collections::CollectMap as _;
 use kr_ops::error::Kind;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
@@ -321,7 +320,7 @@ impl Store {
         let entry = ContextEntry {
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
-            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),
+            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect(),
             ..ContextEntry::default()
         };
         self.contexts.insert(name.to_owned(), entry);

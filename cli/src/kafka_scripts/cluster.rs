@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use serde::Deserialize;
 
@@ -72,7 +71,7 @@ pub(super) async fn api_versions(call: &mut Call) -> Result<(), ScriptError> {
     for ListedBroker { id, address, rack, .. } in active_brokers(call).await? {
         let known = kr_wire::api::rows().iter().filter(|api| api.broker);
         let mut lines: BTreeMap<i16, String> =
-            known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect_map();
+            known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect();
         lines.extend(
             ranges.iter().filter(|range| range.node == id).map(|range| (range.key, range_line(range))),
         );

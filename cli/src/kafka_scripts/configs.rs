@@ -1,7 +1,6 @@
 //! `kafka-configs`: describes and changes the configs of topics, brokers and groups. [`super::users`] has users and clients.
 
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget};
-use kr_collections::OrderBy as _;
 use kr_ops::config::entity::{Entity, own_source};
 
 use super::call::{Call, ScriptError, words};
@@ -96,7 +95,7 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
         let Entity(target) = format!("{kind}/{name}").parse().map_err(CliError::usage)?;
         let mut entries = entries(call, &target).await?;
         entries.retain(|entry| shows_all || entry.source == own_source(&target));
-        entries.order_by(|a, b| a.name.cmp(&b.name));
+        entries.sort_by(|a, b| a.name.cmp(&b.name));
         call.print_escaped(&match target {
             ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
             _ => format!("{} configs for {kind} {name} are:", if shows_all { "All" } else { "Dynamic" }),

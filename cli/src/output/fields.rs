@@ -5,7 +5,6 @@
 
 use std::cmp::Ordering;
 
-use kr_collections::OrderBy as _;
 use schemars::Schema;
 use serde_json::{Map, Value};
 
@@ -140,9 +139,9 @@ impl ItemFields {
         let keys: Vec<&Value> = order.iter().map(|index| self.sort_key(*index, field)).collect();
         if self.headings.iter().any(|heading| heading == field) {
             let texts: Vec<String> = keys.into_iter().map(|key| cell(key).into_text()).collect();
-            order.order_by(|a, b| compare_texts(&texts[*a], &texts[*b], is_descending));
+            order.sort_by(|a, b| compare_texts(&texts[*a], &texts[*b], is_descending));
         } else {
-            order.order_by(|a, b| compare(keys[*a], keys[*b], is_descending));
+            order.sort_by(|a, b| compare(keys[*a], keys[*b], is_descending));
         }
         order
     }

@@ -13,7 +13,6 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
-use kr_collections::OrderBy as _;
 use kr_text::list::comma_separated;
 use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
@@ -258,7 +257,7 @@ impl Table {
 
     /// Sorts the rows by the cells of a column.
     pub(super) fn sort_by_column(&mut self, column: usize, is_descending: bool) {
-        Arc::make_mut(&mut self.rows).order_by(|a, b| match (a.get(column), b.get(column)) {
+        Arc::make_mut(&mut self.rows).sort_by(|a, b| match (a.get(column), b.get(column)) {
             (Some(a), Some(b)) => compare_texts(&a.text, &b.text, is_descending),
             _ => Ordering::Equal,
         });

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use serde_json::{Value, json};
 
 use crate::error::CliError;
@@ -42,7 +41,7 @@ impl PreviousItems {
                 Some(_) => {}
             }
         }
-        self.known = found.into_iter().collect_map();
+        self.known = found.into_iter().collect();
         Ok(lines)
     }
 }

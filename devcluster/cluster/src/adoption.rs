@@ -8,7 +8,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use kr_collections::CollectMap as _;
 use kr_node::Roles;
 use kr_wire::metadata_records::MetadataRecord;
 
@@ -242,8 +241,7 @@ fn plan_adopted(
         ..spec.clone()
     };
     if let Some(earlier) = earlier {
-        separate.properties =
-            earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect_map();
+        separate.properties = earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect();
         separate.profile = spec.profile.or(Some(earlier.profile));
         separate.secure = earlier.secure;
         separate.port = spec.port.or(Some(0));

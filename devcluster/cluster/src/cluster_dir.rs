@@ -18,7 +18,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_client::file_lock::LockableFile;
-use kr_collections::OrderBy as _;
 
 use crate::error::UpError;
 use crate::spec::is_valid_name;
@@ -192,7 +191,7 @@ impl ClusterDir {
             let mut names: Vec<_> =
                 fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
             // Without the state file, the other entries would look like foreign files.
-            names.order_by_key(|name| name != state_file::FILE_NAME);
+            names.sort_by_key(|name| name != state_file::FILE_NAME);
             names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
             fs::remove_dir(moving)?;
         }

@@ -8,7 +8,6 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_node::Level;
 use kr_server::LogSink;
 
@@ -127,7 +126,7 @@ pub struct Reader {
 impl Reader {
     /// Creates a reader for these logs.
     pub fn new(dir: PathBuf, names: impl IntoIterator<Item = String>) -> Self {
-        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect_map() }
+        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect() }
     }
 
     /// Returns all complete lines that were not returned before, sorted by time. A missing log counts as empty.
@@ -152,7 +151,7 @@ impl Reader {
             lines.extend(text.lines().map(|text| LogLine { text: text.to_owned(), source: source.clone() }));
         }
         // The sort is stable, so lines of one log with equal times keep their order.
-        lines.order_by(|a, b| a.text.get(..24).cmp(&b.text.get(..24)));
+        lines.sort_by(|a, b| a.text.get(..24).cmp(&b.text.get(..24)));
         Ok(lines)
     }
 }

@@ -9,7 +9,6 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use kr_client::private_file::write_private_unsynced;
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_node::{Listeners, Profile, Roles};
 use serde::{Deserialize, Serialize};
 
@@ -266,7 +265,7 @@ impl State {
         let position = (0..u16::MAX).find(is_free).filter(|_| node.roles.is_broker());
         state.broker_positions.extend(position.map(|position| (node.id, position)));
         state.nodes.push(node);
-        state.nodes.order_by_key(|node| node.id);
+        state.nodes.sort_by_key(|node| node.id);
         state
     }
 
@@ -281,7 +280,7 @@ impl State {
 
     fn with_fixed_positions(&self) -> Self {
         let positions = self.brokers().map(|broker| (broker.id, self.broker_position(broker.id)));
-        Self { broker_positions: positions.collect_map(), ..self.clone() }
+        Self { broker_positions: positions.collect(), ..self.clone() }
     }
 
     /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there

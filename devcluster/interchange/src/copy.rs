@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use kr_client::private_file::{ExistingFile, open_private};
-use kr_collections::OrderBy as _;
 use kr_log::layout::{self, DirState, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, checkpoint};
@@ -230,7 +229,7 @@ pub(crate) fn entries(dir: &Path) -> Result<Vec<(String, fs::Metadata)>, Interch
         let metadata = fs::metadata(&path).map_err(InterchangeError::at("read", &path))?;
         found.extend(path.file_name().and_then(|name| name.to_str()).map(|name| (name.to_owned(), metadata)));
     }
-    found.order_by(|a, b| a.0.cmp(&b.0));
+    found.sort_by(|a, b| a.0.cmp(&b.0));
     Ok(found)
 }
 

@@ -14,7 +14,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
 use kr_kafka::quota::ENFORCE_QUOTAS;
 use kr_wire::ids::{DirectoryId, NodeId};
@@ -201,7 +200,7 @@ impl NodeConfig {
     pub fn effective_properties(&self) -> BTreeMap<String, String> {
         let profile: &[(&str, &str)] = if self.profile == Profile::Fast { FAST } else { &[] };
         let mut properties: BTreeMap<String, String> =
-            profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect_map();
+            profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         properties.extend(self.own_properties().map(|(name, value)| (name.to_owned(), value)));
         properties.extend(self.properties.clone());
         if let Ok(listeners) = self.listeners(&self.properties) {

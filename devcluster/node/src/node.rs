@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{ForcedRebalance, GroupAction};
 use kr_log::LogError;
 use kr_metadata::image::ResourceType;
@@ -247,7 +246,7 @@ impl Node {
                 applied: self.quorum.applied(),
                 directory: self.quorum.raft.directory(),
                 kraft_version: self.quorum.raft.kraft_version(),
-                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect_map(),
+                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect(),
             },
             active_controller: self.is_active_controller(),
             controller: self.controller_status(),

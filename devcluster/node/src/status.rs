@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_metadata::Image;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
 
@@ -68,7 +67,7 @@ impl ControllerStatus {
     pub(crate) fn of(image: &Image, compares_logs: bool) -> Self {
         let unfenced =
             image.brokers().filter(|broker| !broker.fenced).map(|broker| (broker.id, broker.epoch));
-        let mut status = Self { unfenced: unfenced.collect_map(), ..Self::default() };
+        let mut status = Self { unfenced: unfenced.collect(), ..Self::default() };
         for topic in image.topics() {
             for (index, partition) in &topic.partitions {
                 match partition.leader {

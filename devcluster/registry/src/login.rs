@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use kr_client::options::{Secret, Security};
 use kr_client::{Client, ErrorClass, Options};
-use kr_collections::OrderBy as _;
 use kr_kafka::listener::SecurityProtocol;
 
 use crate::error::{ApiError, Code};
@@ -101,7 +100,7 @@ impl Login {
         };
         // SCRAM-SHA-512 is the default of `kr user set`. Trying another one first would log a failed login.
         let mut mechanisms = self.mechanisms.clone();
-        mechanisms.order_by_key(|name| *name != "SCRAM-SHA-512");
+        mechanisms.sort_by_key(|name| *name != "SCRAM-SHA-512");
         mechanisms.iter().filter_map(attempt).collect()
     }
 }

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::leader_hint::NodeEndpoint;
@@ -80,7 +79,7 @@ impl Topic {
     pub fn of(topic: MetadataResponseTopic) -> Option<Self> {
         let name = topic.name.as_ref()?.as_str().to_owned();
         let mut partitions: Vec<Partition> = topic.partitions.into_iter().map(Partition::of).collect();
-        partitions.order_by_key(|partition| partition.id);
+        partitions.sort_by_key(|partition| partition.id);
         partitions.dedup_by_key(|partition| partition.id);
         let id = Some(TopicId(topic.topic_id)).filter(|id| !id.is_zero());
         Some(Self { name, id, is_internal: topic.is_internal, partitions })
@@ -200,7 +199,7 @@ fn brokers(response: &MetadataResponse) -> BTreeMap<NodeId, Broker> {
         let rack = broker.rack.as_ref().map(|rack| rack.as_str().to_owned());
         Some((id, Broker { id, address, rack }))
     };
-    response.brokers.iter().filter_map(broker).collect_map()
+    response.brokers.iter().filter_map(broker).collect()
 }
 
 /// Combines two versions of a topic. Each partition is taken from the version with the higher leader epoch.

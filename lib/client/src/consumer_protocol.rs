@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::PartitionId;
 use kr_wire::primitives::{Decoded, Reader, Writer};
 
@@ -75,7 +74,7 @@ pub fn range(
     partitions: &BTreeMap<Arc<str>, i32>,
 ) -> BTreeMap<String, Vec<TopicPartition>> {
     let mut shares: BTreeMap<String, Vec<TopicPartition>> =
-        members.keys().map(|member| (member.clone(), Vec::new())).collect_map();
+        members.keys().map(|member| (member.clone(), Vec::new())).collect();
     for (topic, count) in partitions {
         let wanting: Vec<&String> =
             members.iter().filter(|(_, topics)| topics.contains(topic)).map(|(member, _)| member).collect();

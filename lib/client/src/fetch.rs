@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
@@ -97,7 +96,7 @@ pub(crate) async fn fetch(
             let topic = &wanted.topic_partition.topic;
             Some((Arc::clone(topic), view.topic(topic)?.id?))
         };
-        wanted.iter().filter_map(id).collect_map()
+        wanted.iter().filter_map(id).collect()
     };
     if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.topic_partition.topic)) {
         version = BY_ID - 1;
@@ -108,7 +107,7 @@ pub(crate) async fn fetch(
     };
     let topics = by_topic(wanted, options);
     let names: BTreeMap<TopicRef, Arc<str>> =
-        topics.iter().map(|(topic, _)| (reference(topic), Arc::clone(topic))).collect_map();
+        topics.iter().map(|(topic, _)| (reference(topic), Arc::clone(topic))).collect();
     let topic = |(topic, partitions): (Arc<str>, Vec<FetchPartition>)| FetchTopic {
         topic: reference(&topic),
         partitions,

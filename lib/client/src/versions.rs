@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::messages::ApiVersionsResponse;
 
 /// Feature of the cluster, such as `metadata.version`.
@@ -46,7 +45,7 @@ impl NodeVersions {
                 Some(key.max_version_level);
         }
         Self {
-            ranges: ranges.collect_map(),
+            ranges: ranges.collect(),
             features: features.into_values().collect(),
             finalized_epoch: (response.finalized_features_epoch >= 0)
                 .then_some(response.finalized_features_epoch),

@@ -12,7 +12,6 @@ use kr_client::admin::{
 use kr_client::cluster_view::Topic;
 use kr_client::consume::ReadNotice;
 use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef};
-use kr_collections::CollectMap as _;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::group::record_times::record_times;
 use kr_ops::manifest::config_value::is_throttle;
@@ -130,7 +129,7 @@ impl Source {
             let entries = found.and_then(|at| described.swap_remove(at).1.ok());
             let values = |wanted: &dyn Fn(&str, ConfigSource) -> bool| {
                 let entries = entries.iter().flatten().filter(|entry| wanted(&entry.name, entry.source));
-                entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect_map()
+                entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect()
             };
             let own = values(&|name, source| {
                 source == ConfigSource::Topic && !is_throttle(name) && !self.selection.excludes_config(name)
@@ -156,7 +155,7 @@ impl Source {
         let choice = &self.selection.groups;
         let mut types: BTreeMap<String, GroupType> = match choice {
             GroupChoice::Named(ids) if ids.is_empty() => return Ok(Vec::new()),
-            GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map(),
+            GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect(),
             GroupChoice::All => BTreeMap::new(),
         };
         let (mut listed, unasked) = client.list_groups().await?;

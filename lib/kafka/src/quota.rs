@@ -11,8 +11,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
-
 /// Entity that a quota applies to: names by type (`user`, `client-id`, `ip`). `None` means the default for all entities
 /// without their own quota.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,7 +120,7 @@ fn candidates(subject: QuotaSubject<'_>) -> Vec<(QuotaEntity, &'static str)> {
 
 fn entity(parts: &[(&str, Option<&str>)]) -> QuotaEntity {
     let part = |(kind, name): &(&str, Option<&str>)| ((*kind).to_owned(), name.map(str::to_owned));
-    QuotaEntity(parts.iter().map(part).collect_map())
+    QuotaEntity(parts.iter().map(part).collect())
 }
 
 fn first<'a>(

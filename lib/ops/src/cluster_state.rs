@@ -9,7 +9,6 @@ use kr_client::admin::{
     ResourceType,
 };
 use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
-use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 
 use crate::cluster::unconfirmed::outdated;
@@ -134,7 +133,7 @@ async fn topics(
             |partition: &cluster_view::Partition| partition.replicas.iter().map(|node| node.0).collect();
         (topic.name.clone(), Topic::assigned(topic.partitions.iter().map(replicas).collect()))
     };
-    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect_map();
+    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect();
     let targets: Vec<ConfigTarget> =
         topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
     for (target, configs) in
@@ -142,7 +141,7 @@ async fn topics(
     {
         let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
         if let Some(topic) = topics.get_mut(&target.resource().1) {
-            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect_map());
+            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect());
         }
     }
     Ok(topics)
@@ -172,7 +171,7 @@ async fn users(client: &Client) -> Result<BTreeMap<String, User>, Error> {
         let credentials = credentials?.into_iter().filter_map(|credential| {
             Some((ScramMechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
         });
-        users.insert(name, User { credentials: credentials.collect_map(), password: None });
+        users.insert(name, User { credentials: credentials.collect(), password: None });
     }
     Ok(users)
 }

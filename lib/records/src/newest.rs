@@ -12,7 +12,6 @@ use kr_client::consume::ReadNotice;
 use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan, RecordRef, StartAt,
 };
-use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 
 /// Number of additional offsets in the first window, for a few transaction markers.
@@ -71,10 +70,10 @@ pub async fn find<T>(
         }
     }
     found.ends =
-        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect_map();
+        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect();
     let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
-        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect_map();
+        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect();
     if count == 0 {
         return Ok(found);
     }

@@ -6,7 +6,6 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-use kr_collections::OrderBy as _;
 use kr_migrate::source::logs::{FaultKind, Logs};
 
 /// Maximum length of a message in characters.
@@ -152,7 +151,7 @@ impl LogReader {
             Some((time, LogError { harmless, message, count: counts.values().sum() }))
         };
         let mut errors: Vec<(String, LogError)> = groups.into_values().filter_map(classify).collect();
-        errors.order_by_key(|(time, error)| (error.rank(), time.clone()));
+        errors.sort_by_key(|(time, error)| (error.rank(), time.clone()));
         let dead = if has_failed { dead_threads(logs)? } else { Vec::new() };
         Ok(dead.into_iter().chain(errors.into_iter().map(|(_, error)| error)).collect())
     }

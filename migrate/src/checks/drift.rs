@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, keys};
 
@@ -97,7 +96,7 @@ impl<'a> NodeConfigs<'a> {
             files.iter().filter(|file| broker_id(file, model) == Some(id)).map(as_read).collect()
         };
         let mut phases = own(facts.properties);
-        phases.order_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
+        phases.sort_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
         // The input file of a controller is incomplete.
         let sources: Vec<Properties> = own(facts.sources).into_iter().filter(Properties::is_broker).collect();
         let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
@@ -116,7 +115,7 @@ impl<'a> NodeConfigs<'a> {
             first_phase: sources.len(),
             files: [sources, phases].concat(),
             installed: own(facts.installed).pop(),
-            dynamic: dynamic.collect_map(),
+            dynamic: dynamic.collect(),
             running,
             node,
             stored,

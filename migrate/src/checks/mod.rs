@@ -3,8 +3,6 @@
 //! A check is a row of a table and a pure function of [`Facts`]. If an input is missing, the check reports that instead
 //! of running. Numbers never change their meaning. [`Verdict`] runs all checks.
 
-use kr_collections::OrderBy as _;
-
 mod check;
 mod compatibility;
 mod configs;
@@ -91,7 +89,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         operations::CHECKS,
     ];
     let mut all: Vec<&Check> = tables.into_iter().flatten().collect();
-    all.order_by_key(|check| (GROUPS.iter().position(|(letter, _)| check.id.starts_with(letter)), check.id));
+    all.sort_by_key(|check| (GROUPS.iter().position(|(letter, _)| check.id.starts_with(letter)), check.id));
     all.into_iter()
 }
 

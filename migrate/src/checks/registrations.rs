@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::listener::split_name;
 
@@ -66,7 +65,7 @@ fn addresses(brokers: &BTreeMap<String, Read<BrokerNode>>) -> BTreeMap<&str, &St
     let readable = brokers.iter().filter_map(|(name, node)| Some((name, node.as_ref().ok()?)));
     let endpoints =
         readable.flat_map(|(name, node)| node.endpoints.iter().map(move |endpoint| (endpoint, name)));
-    endpoints.filter_map(|(endpoint, name)| Some((address(endpoint)?, name))).collect_map()
+    endpoints.filter_map(|(endpoint, name)| Some((address(endpoint)?, name))).collect()
 }
 
 /// `HOST:PORT` of `NAME://HOST:PORT`.

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
@@ -66,7 +65,7 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     named(facts)
         .into_iter()
         .map(|(release, nodes)| (apache_release(release).unwrap_or(release), nodes))
-        .collect_map()
+        .collect()
 }
 
 /// Like [`exact`], with the numbers of the distribution.

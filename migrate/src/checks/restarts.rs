@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
@@ -61,5 +60,5 @@ fn defaults_of_brokers(facts: &Facts<'_>) -> BTreeMap<i32, usize> {
         dynamic.map(String::as_str).or_else(|| file?.1.get(MIN_ISR))?.trim().parse().ok()
     };
     let ids: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
-    ids.into_iter().filter_map(|id| Some((id, default_of(id)?))).collect_map()
+    ids.into_iter().filter_map(|id| Some((id, default_of(id)?))).collect()
 }

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use kr_collections::OrderBy as _;
 use kr_kafka::features::version_level;
 use kr_kafka::finding::Severity;
 
@@ -151,7 +150,7 @@ impl Verdict {
     fn add(&mut self, findings: impl Iterator<Item = Finding>) {
         self.findings.extend(findings);
         let order: Vec<&str> = all().map(|check| check.id).collect();
-        self.findings.order_by_key(|finding| order.iter().position(|id| *id == finding.check.id));
+        self.findings.sort_by_key(|finding| order.iter().position(|id| *id == finding.check.id));
     }
 
     /// Returns the findings that no waiver accepts.

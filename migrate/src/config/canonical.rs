@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::configs::{Kind, list};
 use kr_kafka::features::{version_level, version_name};
 use kr_kafka::jaas;
@@ -71,7 +70,7 @@ pub(crate) fn canonical_spelling(key: &str, value: &str) -> String {
             version_level(value).and_then(version_name).map(str::to_owned)
         }
         ("sasl.jaas.config", _) => jaas::parse(value).ok().map(|login| {
-            let options: BTreeMap<_, _> = login.options.into_iter().collect_map();
+            let options: BTreeMap<_, _> = login.options.into_iter().collect();
             jaas::write(&login.module, &Vec::from_iter(options))
         }),
         (INTER_BROKER_LISTENER | PROTOCOL_MAP | "ssl.keystore.type" | "ssl.truststore.type", _) => {

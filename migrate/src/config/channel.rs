@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use kr_client::options::jaas;
-use kr_collections::CollectMap as _;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix, login_key};
 
@@ -143,7 +142,7 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
 
 /// Returns the written settings with a prefix, by the rest of their keys.
 fn with_prefix<'a>(node: &'a Properties, prefix: &str) -> BTreeMap<&'a str, &'a str> {
-    node.entries().filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value.trim()))).collect_map()
+    node.entries().filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value.trim()))).collect()
 }
 
 /// Returns true if a setting belongs to a store, and the node has that store under the prefix.

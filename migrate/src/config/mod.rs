@@ -12,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
-use kr_collections::OrderBy as _;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix, login_key};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -319,7 +318,7 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         leave_logins_in_jaas_file(&mut draft, *id, &options.jaas);
         files.extend(of_broker(broker, draft, *id, &cluster, mask));
     }
-    files.order_by_key(|file| (file.stage, file.id));
+    files.sort_by_key(|file| (file.stage, file.id));
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
     Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })

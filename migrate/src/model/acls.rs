@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use kr_collections::OrderBy as _;
 use kr_kafka::acl::{AclOperation, FILTER_ANY, PatternType, Permission, ResourceType};
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
@@ -119,7 +118,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
         lost.push(LostAcls { path, resources });
     }
     let mut nodes: Vec<AclNode> = nodes.into_values().collect();
-    nodes.order_by(|a, b| {
+    nodes.sort_by(|a, b| {
         let order = (a.resource_type, a.pattern_type).cmp(&(b.resource_type, b.pattern_type));
         order.then_with(|| java::compare(&b.name, &a.name))
     });

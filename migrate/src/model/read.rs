@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
-
 use crate::parallel;
 use crate::tree::{Node, Tree};
 
@@ -42,5 +40,5 @@ pub(super) fn children<T: Send + Sync>(
         (name.to_owned(), read)
     };
     let names = Vec::from_iter(tree.children(parent));
-    parallel::map(parallel::threads_for(tree), &names, |name| child(name)).collect_map()
+    parallel::map(parallel::threads_for(tree), &names, |name| child(name)).collect()
 }

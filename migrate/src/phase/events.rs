@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
-
 use super::{Assessment, Facts, list};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::timeline::Phase;
@@ -68,7 +66,7 @@ fn of_nodes(before: Option<&Facts>, now: &Facts) -> Vec<MigrationEvent> {
             .map(|node| {
                 (node.name(), node.seen.as_ref().map_or_else(|_| "does not answer".to_owned(), describe_node))
             })
-            .collect_map()
+            .collect()
     };
     let old = before.map(described).unwrap_or_default();
     let new = described(now);

@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
-
 use crate::checks::Verdict;
 use crate::java;
 use crate::model::{Controller, MigrationNode, Model, Read};
@@ -70,7 +68,7 @@ impl ZooKeeper {
             isr_changed_ms: states.map(|(_, node)| node.stat.mtime_ms).max(),
             controller: model.controller.clone(),
             migration: model.migration.clone(),
-            brokers: model.brokers.keys().filter_map(broker).collect_map(),
+            brokers: model.brokers.keys().filter_map(broker).collect(),
             leftover_brokers: model.leftover_brokers.keys().cloned().collect(),
             assigned: tree.get("/brokers/topics").map(|_| model.brokers_with_replicas()),
             topics_without_id: nameless.map(|(name, _)| name.clone()).collect(),

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use kr_collections::OrderBy as _;
 use kr_kafka::features::{version_level, version_name};
 use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
@@ -133,7 +132,7 @@ pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
             found.push(trouble);
         }
     }
-    found.order_by_key(|trouble| trouble.urgency);
+    found.sort_by_key(|trouble| trouble.urgency);
     found
 }
 
@@ -143,7 +142,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     let last = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
     let (Some(verdict), Some(last)) = (&facts.verdict, last) else { return Vec::new() };
     let mut findings: Vec<&Finding> = verdict.at_least(Severity::Error, last).collect();
-    findings.order_by_key(|finding| std::cmp::Reverse(finding.severity()));
+    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
     let mut found: Vec<(Trouble, usize)> = Vec::new();
     for finding in findings {
         let Finding { check, symptom, .. } = finding;

@@ -6,7 +6,6 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kr_collections::OrderBy as _;
 use kr_kafka::properties::Properties;
 use kr_text::file::ReadError;
 
@@ -100,7 +99,7 @@ impl Disk {
                 disk.partitions.push(PartitionDir { topic, partition, used_as, topic_id, name });
             }
         }
-        disk.partitions.order_by(|a, b| a.name.cmp(&b.name));
+        disk.partitions.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(disk)
     }
 }

@@ -11,7 +11,6 @@ use kr_client::admin::{
     Acl, ConfigEntry, ConfigSource, ConfigTarget, QuotaEntity, QuotaValues, ScramCredential,
 };
 use kr_client::cluster_view::Topic;
-use kr_collections::CollectMap as _;
 use kr_kafka::configs::{self, Kind, Update};
 use kr_kafka::scram::ScramMechanism;
 use kr_metadata::image::{Image, ResourceType};
@@ -156,7 +155,7 @@ fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         };
         credentials.iter().map(move |credential| (key(credential), credential.iterations.to_string()))
     });
-    topics.chain(configs).chain(quotas).chain(acls).chain(users).collect_map()
+    topics.chain(configs).chain(quotas).chain(acls).chain(users).collect()
 }
 
 /// Returns the kind and name of a config resource, as used in the facts of the log.
@@ -205,7 +204,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
             let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
             (key, credential.iterations.to_string())
         });
-    plain.chain(partitions).chain(credentials).collect_map()
+    plain.chain(partitions).chain(credentials).collect()
 }
 
 fn of_partition(name: &str, replicas: &[NodeId], leader: Option<NodeId>) -> [(Key, String); 2] {

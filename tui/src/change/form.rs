@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_monitor::format::counted;
 use kr_monitor::format::words::ids;
 use kr_monitor::snapshot::unrecorded::EffectiveConfig;
@@ -112,7 +111,7 @@ impl Form {
         let Some((_, Ok(configs))) = cluster.unrecorded.configs_of(topic) else { return Vec::new() };
         let typed = self.values[0].trim();
         let mut found: Vec<_> = configs.iter().filter(|config| config.name.contains(typed)).collect();
-        found.order_by_key(|config| (*config.name != *typed, !config.name.starts_with(typed)));
+        found.sort_by_key(|config| (*config.name != *typed, !config.name.starts_with(typed)));
         found
     }
 

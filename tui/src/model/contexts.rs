@@ -1,7 +1,5 @@
 //! Contexts of the configuration, and the dialog that selects one of them.
 
-use kr_collections::OrderBy as _;
-
 /// Colour of a context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ContextColor {
@@ -57,7 +55,7 @@ impl ContextPicker {
         let (input, wanted) = (self.input.trim(), self.input.trim().to_lowercase());
         let all = self.contexts.iter().flatten();
         let mut found: Vec<_> = all.filter(|context| context.name.to_lowercase().contains(&wanted)).collect();
-        found.order_by_key(|context| context.name != input);
+        found.sort_by_key(|context| context.name != input);
         found
     }
 }

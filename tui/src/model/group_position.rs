@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_monitor::snapshot::GroupOffset;
 use kr_wire::ids::Offset;
 
@@ -21,12 +20,12 @@ impl Model {
         let reports = track.report().into_iter().flat_map(|report| &report.partitions);
         let since: BTreeMap<_, _> = reports
             .filter_map(|report| Some((&report.topic_partition, report.unread_since?.at_ms)))
-            .collect_map();
+            .collect();
         // A partition whose lag is unknown may have unread records.
         let is_unread = |offset: &&GroupOffset| offset.committed.is_some() && offset.unread() != Some(0);
         let mut unread: Vec<&TopicPartition> =
             offsets.iter().filter(is_unread).map(|offset| &offset.topic_partition).collect();
-        unread.order_by_key(|partition| since.get(partition).copied().unwrap_or(i64::MAX));
+        unread.sort_by_key(|partition| since.get(partition).copied().unwrap_or(i64::MAX));
         if unread.is_empty() {
             return Err(format!("{group} has no unread records after a committed offset"));
         }

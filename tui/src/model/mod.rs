@@ -13,7 +13,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::CollectMap as _;
 use kr_monitor::event::Change;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::poller::displayed::DisplayedContent;
@@ -310,7 +309,8 @@ pub struct Model {
 impl Model {
     /// Creates the model of a new session.
     pub fn new(settings: Settings, theme: Theme, cluster: ClusterState) -> Self {
-        let lists = Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect_map();
+        let lists: BTreeMap<_, _> =
+            Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect();
         Self {
             settings,
             live: Arc::new(cluster),

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::event::{BrokerChange, Change, Event, EventKind, IsrChange};
 use kr_monitor::format;
@@ -292,7 +291,7 @@ pub fn newest(event_groups: &VecDeque<EventGroup>, count: usize) -> Vec<RowId> {
         }
         rows.push((event_group.batch, folded_row(event_group.newest, u64::from(event_group.count) - 1)));
     }
-    rows.order_by_key(|(_, row)| std::cmp::Reverse(number(*row)));
+    rows.sort_by_key(|(_, row)| std::cmp::Reverse(number(*row)));
     rows.into_iter().take(count).map(|(_, row)| row).collect()
 }
 

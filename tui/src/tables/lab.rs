@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_monitor::event::Change;
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::snapshot::Time;
@@ -139,7 +138,7 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
         };
         add(pause.since.max(began), "PROBE", text, Tone::Warn);
     }
-    found.order_by_key(|(at, _)| *at);
+    found.sort_by_key(|(at, _)| *at);
     found.into_iter().map(|(_, consequence)| consequence).collect()
 }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use kr_client::admin::{TopicPartition, is_open_transaction};
-use kr_collections::OrderBy as _;
 use kr_monitor::lab::Fault;
 use kr_wire::ids::NodeId;
 
@@ -36,7 +35,7 @@ pub fn offers(model: &Model) -> Vec<ActionEntry> {
         let obstacle = forbidden(model, offer.level);
         offer.obstacle = obstacle.or(offer.obstacle.take());
     }
-    offers.order_by_key(|offer| offer.level);
+    offers.sort_by_key(|offer| offer.level);
     offers
 }
 

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::recording::input::{Key, KeyCode};
 use kr_monitor::recording::playback::PlaybackRequest;
@@ -284,7 +283,7 @@ pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
         is_listed.then_some(((command.name != wanted, distance, !is_possible), command))
     };
     let mut found: Vec<_> = COMMANDS.iter().filter_map(ranked).collect();
-    found.order_by_key(|(rank, _)| *rank);
+    found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, command)| command).collect()
 }
 

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
-use kr_collections::CollectMap as _;
 use kr_monitor::format;
 use kr_monitor::recording::input::{Key, KeyCode, Mouse};
 use kr_records::display::{Content, FoundRecord};
@@ -251,8 +250,8 @@ fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
         false if !found.has_newer => {
             return model.notify("these were the newest records: r reloads, f follows");
         }
-        true => SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect_map()),
-        false => SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect_map()),
+        true => SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect()),
+        false => SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect()),
     };
     let (request, from) = (SearchRequest { start, ..browser.request.clone() }, browser.from.clone());
     search(model, request, from)

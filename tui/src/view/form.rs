@@ -1,6 +1,5 @@
 //! Form for the values of a change, with the reason if it was refused, and with suggestions for the name of a config.
 
-use kr_collections::OrderBy as _;
 use kr_monitor::format;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -37,7 +36,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
     lines.extend(wrap(theme.dim(format!("{label}: {about}")), inner, 2));
     let mut said: Vec<&str> = form.error.iter().flat_map(|error| error.lines()).collect();
     // The reason must be visible even if the window is too low for the warnings.
-    said.order_by_key(|line| line.starts_with("warning"));
+    said.sort_by_key(|line| line.starts_with("warning"));
     for line in said {
         lines.extend(wrap(theme.span(line, Tone::Warn), inner, 2));
     }

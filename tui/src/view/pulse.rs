@@ -1,6 +1,5 @@
 //! Overview page with health, quorum, brokers, groups and the worst partitions.
 
-use kr_collections::OrderBy as _;
 use kr_health::Cause;
 use kr_monitor::format;
 use kr_monitor::snapshot::{HiddenLists, Time};
@@ -167,9 +166,9 @@ fn count_lines(theme: Theme, mut counts: Vec<PartitionCount>, width: u16, room: 
     if counts.len() <= room {
         return count_rows(theme, &counts);
     }
-    counts.order_by_key(|count| count.tone == Tone::Dim);
+    counts.sort_by_key(|count| count.tone == Tone::Dim);
     // The total is less important than any problem.
-    counts.order_by_key(|count| count.tone < Tone::Warn);
+    counts.sort_by_key(|count| count.tone < Tone::Warn);
     while !counts.is_empty() {
         let piece = |count: &PartitionCount| {
             let text = format!("{} {}", count.number, count.state).replace(' ', TIE.encode_utf8(&mut [0; 2]));

@@ -8,7 +8,6 @@ mod plan_file;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use kr_collections::CollectMap as _;
 use kr_ops::acl::right::Right;
 use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
@@ -202,7 +201,7 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     }
     let source = |user: &str| (user.to_owned(), PasswordSource::of(&loaded, user));
     Ok(Planned {
-        password_sources: users_of(&plan.changes).into_iter().map(source).collect_map(),
+        password_sources: users_of(&plan.changes).into_iter().map(source).collect(),
         kept_rights: intent::rights_to_read(wanted),
         changes: plan.changes,
         failures,
@@ -225,7 +224,7 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
     }
     let source = |user: &str| (user.to_owned(), saved.passwords.get(user).cloned().unwrap_or_default());
     Ok(Planned {
-        password_sources: users_of(&changes).into_iter().map(source).collect_map(),
+        password_sources: users_of(&changes).into_iter().map(source).collect(),
         changes,
         failures,
         throttle: saved.throttle,

@@ -2,7 +2,6 @@
 //! reports them.
 
 use kr_client::admin::ClusterNode;
-use kr_collections::OrderBy as _;
 use kr_ops::cluster::load::{Load, loads};
 use kr_wire::ids::NodeId;
 
@@ -100,6 +99,6 @@ async fn rows(client: &Client) -> Result<Vec<BrokerRow>, CliError> {
     // Add brokers that have replicas but are not listed. Clusters that do not report fenced brokers omit those that are
     // down.
     rows.extend(loads.into_iter().map(|(id, load)| BrokerRow::of(id, None, load)));
-    rows.order_by_key(|row| row.id);
+    rows.sort_by_key(|row| row.id);
     Ok(rows)
 }

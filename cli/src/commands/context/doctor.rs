@@ -9,7 +9,6 @@ use kr_client::Options;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
-use kr_collections::OrderBy as _;
 use kr_text::causes::with_causes;
 use tokio::task::JoinSet;
 
@@ -270,7 +269,7 @@ async fn all(addresses: Vec<(Address, Option<i32>)>, options: &Options) -> Vec<B
         });
     }
     let mut done: Vec<(usize, BrokerProbe)> = tasks.join_all().await;
-    done.order_by_key(|(index, _)| *index);
+    done.sort_by_key(|(index, _)| *index);
     done.into_iter().map(|(_, probed)| probed).collect()
 }
 

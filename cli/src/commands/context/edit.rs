@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::registry;
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
-use kr_collections::CollectMap as _;
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
@@ -155,7 +154,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
 
 /// Formats all keys of a table, to detect changes.
 fn flat(table: &dyn TableLike) -> std::collections::BTreeMap<String, String> {
-    table.iter().map(|(key, item)| (key.to_owned(), item.to_string())).collect_map()
+    table.iter().map(|(key, item)| (key.to_owned(), item.to_string())).collect()
 }
 
 /// Context settings from the global options.

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
-
 use crate::commands::prelude::*;
 use crate::config::{ContextEntry, secrets};
 
@@ -44,7 +42,7 @@ impl ContextDescription {
             name: name.to_owned(),
             current,
             bootstrap_servers: entry.shown_servers(),
-            properties: entry.properties.iter().map(shown).collect_map(),
+            properties: entry.properties.iter().map(shown).collect(),
             read_only: entry.safety.read_only,
             protected: entry.safety.protected.clone(),
             confirm: if entry.safety.type_name { "type-name" } else { "ask" }.to_owned(),

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use kr_collections::CollectMap as _;
 use kr_interchange::{ForeignSettings, InterchangeError};
 use kr_text::env_file::Variables;
 
@@ -46,7 +45,7 @@ impl ForeignSettingsArgs {
 
 /// Returns the environment variables of the command.
 pub(super) fn variables(context: &Context) -> Variables {
-    context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
+    context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// Converts an error in the settings of a broker.

@@ -1,9 +1,8 @@
 //! Options that `kr dev up` and `kr dev run` share: the nodes, addresses and settings of a cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use kr_collections::CollectMap as _;
 use kr_devcluster::{
     AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_cluster_id, parse_feature_level,
     too_few_brokers, without_effect,
@@ -183,7 +182,7 @@ impl ShapeArgs {
             }),
             node_ids: sorted_ids(self.node_ids.as_ref()),
             controller_ids: sorted_ids(self.controller_ids.as_ref()),
-            feature_levels: self.feature_levels().into_iter().collect_map(),
+            feature_levels: self.feature_levels().into_iter().collect(),
             copy_of: self.cluster_id.clone(),
             log_dirs: self.log_dirs,
             racks: self.racks.clone(),
@@ -194,7 +193,7 @@ impl ShapeArgs {
                 ProfileArg::Real => Profile::Real,
             }),
             properties: set_option::of_node(&self.set, None),
-            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect_map(),
+            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect(),
             topics: self.topics.clone(),
             registry: self.registry.choice(),
             ..Spec::default()
@@ -216,7 +215,8 @@ impl ShapeArgs {
 
 /// Names the properties that the nodes accept but ignore.
 pub(super) fn note_unused_properties(properties: &[Property], context: &mut Context) {
-    let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect_map();
+    let properties: BTreeMap<_, _> =
+        properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect();
     match without_effect(&properties).collect::<Vec<_>>().as_slice() {
         [] => {}
         [name] => context.note(&format!("property {name} has no effect here")),

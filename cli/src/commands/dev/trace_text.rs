@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use kr_collections::OrderBy as _;
 use kr_devcluster::{RequestError, RequestOutcome, TraceLine};
 
 use crate::output::TextStyle;
@@ -68,7 +67,7 @@ impl TraceText {
 /// Lists each error once, with the items that have it.
 fn errors(errors: &[RequestError]) -> String {
     let mut errors: Vec<&RequestError> = errors.iter().collect();
-    errors.order_by_key(|error| error.code);
+    errors.sort_by_key(|error| error.code);
     let describe = |same: &[&RequestError]| {
         let mut text = same[0].name.clone();
         let items: Vec<String> =

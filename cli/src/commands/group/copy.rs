@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::CommittedOffset;
-use kr_collections::CollectMap as _;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
 use kr_ops::group::reset::plan::RequestedPosition;
@@ -66,10 +65,8 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     for (group, standing) in found {
         let Some(offsets) = offsets.remove(&group) else { continue };
         let position = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
-        let positions = copied
-            .iter()
-            .map(|(partition, committed)| (partition.clone(), position(committed)))
-            .collect_map();
+        let positions: BTreeMap<_, _> =
+            copied.iter().map(|(partition, committed)| (partition.clone(), position(committed))).collect();
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     let (mut changes, more) = changes::plan(&client, wanted).await;

@@ -8,7 +8,6 @@ use std::time::Duration;
 use clap::Args;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
-use kr_collections::CollectMap as _;
 use kr_health::collect::GroupSurvey;
 use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_ops::cluster::unconfirmed;
@@ -165,7 +164,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         Vec::new()
     });
     let mut cases: BTreeMap<String, GroupEvidence> =
-        cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect_map();
+        cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
         report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes));
     }

@@ -9,7 +9,6 @@ use jiff::Timestamp;
 use kr_client::admin::{
     Bounds, ConsumedPartitions, Listing, OffsetSpec, Position, Positions, Subscription, TopicPartition,
 };
-use kr_collections::CollectMap as _;
 use kr_ops::group::record_times::record_times;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -235,7 +234,7 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
     let only = (!topics.is_empty()).then_some(topics.as_slice());
     let consumed = successes(client.consumed_partitions(&groups, only).await?, &mut report.failures);
     let is_wanted = |(_, found): &(_, ConsumedPartitions)| !found.is_empty() || !args.pick.names.is_empty();
-    let consumed = consumed.into_iter().filter(is_wanted).collect_map();
+    let consumed: BTreeMap<_, _> = consumed.into_iter().filter(is_wanted).collect();
     let shows_time = args.time || context.view.asks_for(TIME_NAMES);
     let groups = client.positions(consumed, if shows_time { Bounds::All } else { Bounds::OfLag }).await;
     let times = if shows_time { Times::look_up(&client, &groups).await } else { Times::default() };

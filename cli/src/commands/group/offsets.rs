@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::{Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_ops::change::{GroupOffsets, OffsetEdit};
 use kr_ops::group::changeable::ChangeableGroup;
 use kr_ops::group::reset::changes;
@@ -106,7 +105,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         }
     };
     let selected: Offsets =
-        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect_map();
+        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
     let deletions = selected

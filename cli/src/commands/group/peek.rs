@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Bounds, ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_records::output::Undecoded;
@@ -125,7 +124,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         .hint("list its offsets with `kr group describe`"));
     }
     let partitions: ConsumedPartitions =
-        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
+        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
     let mut spans = Vec::new();
     for (topic_partition, position) in found.into_values().flatten() {
@@ -214,7 +213,7 @@ async fn read(
             Vec::new()
         }));
     }
-    found.order_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
+    found.sort_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
     Ok(found)
 }
 

@@ -1,6 +1,5 @@
 //! `kr logdir describe`: lists the replicas in log directories with size and lag.
 
-use kr_collections::OrderBy as _;
 use kr_text::size::human_bytes;
 
 use super::{describe_directories, failures};
@@ -76,7 +75,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
             }));
         }
     }
-    items.order_by(|a, b| {
+    items.sort_by(|a, b| {
         (a.broker, &a.dir, &a.topic, a.partition).cmp(&(b.broker, &b.dir, &b.topic, b.partition))
     });
     context.show(&Report { items, failures, applied: None })

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::{LogDir, LogDirs};
-use kr_collections::OrderBy as _;
 use kr_text::causes::with_causes;
 use kr_text::size::human_bytes;
 
@@ -106,7 +105,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         By::Topic => by_topic(&dirs),
     };
     if matches!(args.sort, Sort::Size) {
-        items.order_by_key(|row| std::cmp::Reverse(row.bytes));
+        items.sort_by_key(|row| std::cmp::Reverse(row.bytes));
     }
     context.show(&Report { items, failures, applied: None })
 }

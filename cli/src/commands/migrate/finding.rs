@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Check, Input, Verdict};
 use kr_migrate::phase::{ProgressCheck, ProgressRule};
@@ -100,7 +99,7 @@ impl Finding {
     /// Converts findings, and sorts them by severity.
     pub(super) fn worst_first<'a>(findings: impl Iterator<Item = &'a checks::Finding>) -> Vec<Self> {
         let mut rows: Vec<Self> = findings.map(Self::from).collect();
-        rows.order_by_key(|finding| std::cmp::Reverse(finding.severity));
+        rows.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         rows
     }
 }

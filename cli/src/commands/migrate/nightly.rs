@@ -5,7 +5,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
-use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Finding};
 use kr_migrate::source::dump::Dump;
@@ -188,7 +187,7 @@ fn changes(before: &[SavedFinding], now: Vec<SavedFinding>) -> Vec<FindingChange
         let earlier = before.iter().filter(|other| is_same(finding, other)).map(|other| other.severity);
         earlier.fold(finding.severity, Ord::max)
     };
-    changes.order_by_key(|change| (change.news, std::cmp::Reverse(highest(&change.finding))));
+    changes.sort_by_key(|change| (change.news, std::cmp::Reverse(highest(&change.finding))));
     changes
 }
 

@@ -6,7 +6,6 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget, LogDir};
 use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, ErrorClass, Route};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::properties::Properties;
 use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::phase::Node;
@@ -46,7 +45,7 @@ pub(super) async fn versions(client: &Client, nodes: Vec<(Option<NodeId>, Addres
         });
     }
     let mut nodes = asked.join_all().await;
-    nodes.order_by_key(|node| (node.id, node.address.clone()));
+    nodes.sort_by_key(|node| (node.id, node.address.clone()));
     nodes
 }
 
@@ -55,10 +54,8 @@ fn node(id: Option<NodeId>, address: &Address, versions: &NodeVersions) -> Kafka
     KafkaNode {
         address: address.to_string(),
         id,
-        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect_map(),
-        features: features
-            .filter_map(|feature| Some((feature.name.clone(), feature.finalized?)))
-            .collect_map(),
+        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect(),
+        features: features.filter_map(|feature| Some((feature.name.clone(), feature.finalized?))).collect(),
         is_migration_ready: versions.is_migration_ready,
         ..KafkaNode::default()
     }
@@ -84,7 +81,7 @@ pub(super) async fn add_settings(
         // A KRaft broker reports a protocol version that it does not use.
         if node.mode() == Mode::ZooKeeper {
             node.settings =
-                Some(entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map());
+                Some(entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect());
         }
     }
 }

@@ -1,7 +1,6 @@
 //! `kr migrate post`: lists the remaining tasks after a migration.
 
 use jiff::Timestamp;
-use kr_collections::OrderBy as _;
 use kr_kafka::finding::Severity;
 use kr_kafka::properties::Properties;
 use kr_migrate::checks::Facts;
@@ -135,7 +134,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     if context.view.format.is_for_people() {
         rows = merged(rows);
     }
-    rows.order_by_key(|row| std::cmp::Reverse(row.severity));
+    rows.sort_by_key(|row| std::cmp::Reverse(row.severity));
     let is_unfinished = rows.first().is_some_and(|row| row.severity == Severity::Blocker);
     let exit = context.show(&Report::of(rows))?;
     if !is_unfinished {

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
-use kr_collections::CollectMap as _;
 use kr_ops::partition::election::{ExpectedResult, election_failure, leaders, predict_result};
 use kr_ops::reassign::order::most_complete_first;
 use kr_ops::send::Target;
@@ -130,7 +129,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let moves =
         if args.unclean { most_complete_first(&client, &named.topics, &pending).await } else { Vec::new() };
     let mut known: BTreeMap<String, _> =
-        moves.iter().map(|one| (one.partition.to_string(), Some(one.to[0].0))).collect_map();
+        moves.iter().map(|one| (one.partition.to_string(), Some(one.to[0].0))).collect();
     let mut changes = Vec::from_iter((!moves.is_empty()).then(|| Change::from(moves)));
     changes.push(Change::ElectLeaders(election, pending.clone()));
     let topics: BTreeSet<String> = pending.iter().map(|name| name.topic.to_string()).collect();

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_ops::topic::pattern::NamePattern;
 use kr_registry::{Deleted, Error, Listing, Registry, SubjectVersion, Version};
 use tokio::task::JoinSet;
@@ -107,7 +106,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         // The subjects that this list lacks are requested one by one.
         let listed = registry.latest_versions().await.unwrap_or_default();
         let mut latest: BTreeMap<_, _> =
-            listed.into_iter().map(|version| (version.subject.clone(), version)).collect_map();
+            listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
         subjects.retain(|subject| {
             latest.remove(subject).map(|found| report.items.push(SchemaRow::of(found, false))).is_none()
         });
@@ -124,8 +123,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             (Err(error), subject) => report.failures.push(failure(&subject, error)?),
         }
     }
-    report.items.order_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
-    report.failures.order_by(|a, b| a.target.cmp(&b.target));
+    report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
+    report.failures.sort_by(|a, b| a.target.cmp(&b.target));
     context.show(&report)
 }
 

@@ -10,7 +10,6 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_ops::change::Token;
 use kr_ops::observer::warn_each;
 use kr_ops::topic::measure::broker_number;
@@ -232,8 +231,7 @@ async fn find_tokens(
         return Ok(vec![SelectedToken { id: None, hmac, times_ms }]);
     }
     let known = context.client().await?.list_tokens(None).await?;
-    let known: BTreeMap<&String, &DelegationToken> =
-        known.iter().map(|token| (&token.id, token)).collect_map();
+    let known: BTreeMap<&String, &DelegationToken> = known.iter().map(|token| (&token.id, token)).collect();
     let mut found = Vec::new();
     for id in &tokens.ids {
         match known.get(id) {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Bounds, GroupListing, Position, Positions, TopicPartition};
-use kr_collections::CollectMap as _;
 use kr_ops::topic::readers::readers;
 use kr_wire::ids::PartitionId;
 
@@ -118,7 +117,7 @@ pub async fn rows(
     failures.extend(failed.iter().map(|(target, error)| Failure::of(target.as_str(), error)));
     let groups: Vec<GroupListing> = readers.iter().map(|reader| reader.group.clone()).collect();
     let consumed: BTreeMap<_, _> =
-        readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect_map();
+        readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect();
     let positions = client.positions(consumed, Bounds::OfLag).await;
     let mut by_topic: BTreeMap<&str, Vec<TopicGroupRow>> = BTreeMap::new();
     for group in &groups {

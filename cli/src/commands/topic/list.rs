@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
-use kr_collections::CollectMap as _;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::health::{HealthFacts, PartitionHealth};
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
@@ -257,7 +256,7 @@ async fn overrides(
     for (target, configs) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
         let ConfigTarget::Topic(name) = target else { continue };
         let own = configs?.into_iter().filter(|config| config.source == ConfigSource::Topic);
-        all.insert(name, own.map(|config| (config.name, config.value)).collect_map());
+        all.insert(name, own.map(|config| (config.name, config.value)).collect());
     }
     Ok(all)
 }

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
-use kr_collections::OrderBy as _;
 use kr_ops::topic::measure;
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_text::local_time::{parse_time, show_time};
@@ -125,7 +124,7 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
             });
         }
     }
-    report.items.order_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
+    report.items.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     context.show(&report)
 }
 

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
-use kr_collections::OrderBy as _;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
@@ -95,7 +94,7 @@ impl Contexts for ConfiguredContexts {
         let mut all: Vec<_> =
             store.contexts.iter().map(summary).filter(|other| other.name != first.name).collect();
         all.push(first);
-        all.order_by(|a, b| a.name.cmp(&b.name));
+        all.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(all)
     }
 

@@ -18,7 +18,6 @@ use std::fmt;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_node::{Api, ErrorName, FaultAction, FaultRule, Selector, Source};
 use kr_text::duration::show_duration;
 use kr_wire::api::ApiKey;
@@ -172,7 +171,7 @@ impl Schedule {
             self.restart_steps().into_iter().filter(|step| step.at.as_millis() as u64 / ROUND_MS == number),
         );
         // The earlier of two rules decides, so an outage must be added before the faults that wait behind it.
-        steps.order_by_key(|step| (step.at, step.kind));
+        steps.sort_by_key(|step| (step.at, step.kind));
         steps
     }
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use kr_collections::OrderBy as _;
 use kr_node::GroupAction;
 
 use super::resolve::{ROLE_POLL, ROLE_TIMEOUT};
@@ -21,7 +20,7 @@ impl Cluster {
     pub async fn force_on_groups(&self, action: GroupAction) -> Vec<RebalancedGroup> {
         // A broker that is cut off may still consider itself the coordinator of a group.
         let mut snapshots = self.snapshots().await;
-        snapshots.order_by_key(|snapshot| std::cmp::Reverse(snapshot.cut_off.len()));
+        snapshots.sort_by_key(|snapshot| std::cmp::Reverse(snapshot.cut_off.len()));
         let mut groups = BTreeMap::new();
         for snapshot in &snapshots {
             let forced = force_on(snapshot, None, action).await.unwrap_or_default();

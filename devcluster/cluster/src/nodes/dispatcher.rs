@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_node::Level;
 use kr_server::{Exit, LogSink};
 use tokio::sync::{broadcast, mpsc, oneshot};
@@ -107,7 +106,7 @@ impl Dispatcher {
         commands: mpsc::WeakSender<Command>,
         notices: broadcast::Sender<Notice>,
     ) -> Self {
-        let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect_map();
+        let hosts: BTreeMap<_, _> = hosts.into_iter().map(|host| (host.node.id, host)).collect();
         let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
         Self { site, hosts, faults: Faults::default(), commands, waiting: Vec::new(), notices, log }
     }

@@ -8,7 +8,6 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_node::NodeSecret;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::FrameReader;
@@ -60,7 +59,7 @@ impl<'a> Brokers<'a> {
     ) -> Self {
         let mut brokers: Vec<_> =
             nodes.iter().filter(|node| node.state == "running" && node.node.roles.is_broker()).collect();
-        brokers.order_by_key(|broker| {
+        brokers.sort_by_key(|broker| {
             (controller != Some(broker.node.id), controller.is_some_and(|id| broker.cut_off.contains(&id)))
         });
         Self { ports: brokers.iter().map(|broker| broker.node.broker_port).collect(), secret }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_node::Roles;
 use kr_text::count::counted;
 use schemars::JsonSchema;
@@ -145,7 +144,7 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
         state.controllers().count() as u32 + u32::from(roles.is_controller()),
         MAX_NODES,
     )?;
-    let by_id = state.nodes.iter().map(|node| (node.id, node.roles)).collect_map();
+    let by_id: BTreeMap<_, _> = state.nodes.iter().map(|node| (node.id, node.roles)).collect();
     let id = new.id.unwrap_or_else(|| next_id(&by_id, roles));
     if state.node(id).is_some() {
         return Err(NodeChangeError::failed(

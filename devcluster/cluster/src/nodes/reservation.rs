@@ -5,7 +5,6 @@ use std::net::IpAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use kr_collections::CollectMap as _;
 use kr_node::Listener;
 
 use crate::cluster_dir::ClusterDir;
@@ -28,7 +27,7 @@ pub(crate) fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, 
     });
     states
         .flat_map(|state| state.ports().map(|port| (port, state.name.clone())).collect::<Vec<_>>())
-        .collect_map()
+        .collect()
 }
 
 /// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end

@@ -10,7 +10,6 @@ pub(crate) mod running;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION};
 use kr_node::{Listeners, Profile, Roles, Seed};
 
@@ -324,13 +323,14 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
         .collect();
     let last_port = brokers.iter().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
     for index in brokers.len() as u32..wanted {
-        let roles = nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect_map();
+        let roles: BTreeMap<_, _> =
+            nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect();
         let mut added = NodePlan::new(next_id(&roles, Roles::Broker), Roles::Broker);
         added.node.rack = rack(index as usize);
         added.broker_port = Some(last_port.checked_add(1).map_or(PortRule::Any, PortRule::From));
         nodes.push(added);
     }
-    nodes.order_by_key(|plan| plan.node.id);
+    nodes.sort_by_key(|plan| plan.node.id);
 
     let mut state = observed.clone();
     state.nodes = Vec::new();

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_node::Listeners;
 
 use crate::plan::error::PlanError;
@@ -101,7 +100,7 @@ pub(crate) fn replication_defaults(state: &State) -> BTreeMap<String, String> {
         ("share.coordinator.state.topic.replication.factor", replicas),
         ("share.coordinator.state.topic.min.isr", in_sync),
     ];
-    defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect_map()
+    defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
 }
 
 /// Returns a warning if a replication factor in these properties exceeds the number of brokers.
@@ -120,7 +119,7 @@ pub fn too_few_brokers(properties: &BTreeMap<String, String>, brokers: usize) ->
 /// Returns the defaults that pause retention in a cluster from an import or a snapshot. Its data can be weeks old.
 pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
     let defaults = PAUSED_RETENTION.into_iter().filter(|_| state.is_imported);
-    defaults.map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
+    defaults.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// Pauses retention, even if the user has set its intervals before.

@@ -15,7 +15,6 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use kr_client::private_file::write_private_unsynced;
-use kr_collections::CollectMap as _;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
@@ -75,10 +74,7 @@ impl SecurityDir {
         };
         let directories = entries.flatten().filter(|entry| entry.path().is_dir());
         let names = directories.filter_map(|entry| entry.file_name().into_string().ok());
-        Ok(names
-            .filter(|name| is_valid_name(name))
-            .map(|name| (name.clone(), self.user(&name)))
-            .collect_map())
+        Ok(names.filter(|name| is_valid_name(name)).map(|name| (name.clone(), self.user(&name))).collect())
     }
 }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use kr_client::options::jaas;
-use kr_collections::CollectMap as _;
 use kr_kafka::listener::split_name;
 
 use crate::spec::secure_mode::{ADMIN, SecureMode};
@@ -96,7 +95,7 @@ fn common(mode: SecureMode, dir: &Path) -> Properties {
         (MAPPING_RULES, format!("RULE:^(CN=[^,]+),OU={STRIMZI_UNIT}$/$1/,RULE:^CN=([^,]+).*$/$1/,DEFAULT")),
         (AUTHORIZER, "org.apache.kafka.metadata.authorizer.StandardAuthorizer".to_owned()),
     ];
-    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect_map()
+    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::TopicId;
 
 use crate::group::config::GroupSettings;
@@ -43,8 +42,9 @@ impl ClusterMetadata {
         settings: GroupSettings,
     ) -> Self {
         let by_name: BTreeMap<_, _> =
-            topics.into_iter().map(|topic| (Arc::clone(&topic.name), topic)).collect_map();
-        let names = by_name.values().map(|topic| (topic.id, Arc::clone(&topic.name))).collect_map();
+            topics.into_iter().map(|topic| (Arc::clone(&topic.name), topic)).collect();
+        let names: BTreeMap<_, _> =
+            by_name.values().map(|topic| (topic.id, Arc::clone(&topic.name))).collect();
         Self { version, by_name, names, settings }
     }
 

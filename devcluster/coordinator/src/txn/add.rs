@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
@@ -53,5 +52,5 @@ pub(crate) fn verify(
         true => ErrorCode::NONE,
         false => ErrorCode::TRANSACTION_ABORTABLE,
     };
-    Ok(request.partitions.iter().map(|partition| (partition.clone(), code(partition))).collect_map())
+    Ok(request.partitions.iter().map(|partition| (partition.clone(), code(partition))).collect())
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use kr_collections::CollectMap as _;
 use kr_devcluster::{
     ADMIN, ClusterDir, Login, PlanError, SecureMode, SecurityDir, State, UpError, hand_over,
 };
@@ -142,7 +141,7 @@ impl<'a> Source<'a> {
         let values = self.image().configs().resource(ResourceType::Broker, broker).into_iter().flatten();
         let lasting =
             values.filter(|(key, _)| !key.ends_with(".throttled.rate") && !key.starts_with("replica.alter."));
-        lasting.map(|(key, value)| (key.clone(), value.replace(&*own, &exported))).collect_map()
+        lasting.map(|(key, value)| (key.clone(), value.replace(&*own, &exported))).collect()
     }
 
     /// Returns the passwords of the SCRAM users that `kr dev` has created, unless they were changed since.

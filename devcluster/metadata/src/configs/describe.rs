@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::OrderBy as _;
 use kr_kafka::configs::{
     CLIENT_METRICS_KEYS, GROUP_KEYS, Key, REMOVED_TOPIC_KEYS, TOPIC_KEYS, Update, broker_key, broker_keys,
     listener_key,
@@ -259,7 +258,7 @@ impl<'a> Scope<'a> {
     /// Returns the effective configs of a topic that is being created, with their sources.
     pub(crate) fn creatable(&self, own: &BTreeMap<String, String>) -> Vec<(&'static Key, String, i8)> {
         let mut keys: Vec<&'static Key> = TOPIC_KEYS.iter().collect();
-        keys.order_by_key(|key| key.name);
+        keys.sort_by_key(|key| key.name);
         keys.into_iter()
             .map(|key| {
                 if let Some(value) = own.get(key.name) {

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::alter_client_quotas_request as request;
 use kr_wire::messages::alter_client_quotas_response::{EntityData, EntryData};
@@ -73,7 +72,7 @@ impl Controller {
     ) -> Result<Vec<MetadataRecord>, Refusal> {
         let known: &[(&str, bool)] = if key[0].0 == IP { &OF_ADDRESSES } else { &OF_CLIENTS };
         let operations: BTreeMap<&str, &request::OpData> =
-            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect_map();
+            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect();
         if operations.len() < entry.ops.len() {
             return Err(invalid("the request names a quota of the entity twice"));
         }

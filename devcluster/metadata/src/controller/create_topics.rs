@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
@@ -168,7 +167,7 @@ impl Controller {
         }
         let taken = pending.collisions.get_or_insert_with(|| {
             let names = self.image.topics().map(|t| t.name.as_ref()).filter(|n| topic_name::may_collide(n));
-            names.map(|n| (topic_name::collision_key(n), n.to_owned())).collect_map()
+            names.map(|n| (topic_name::collision_key(n), n.to_owned())).collect()
         });
         match taken.get(&topic_name::collision_key(name)) {
             Some(other) => Err(illegal(format!("Topic '{name}' collides with existing topic: {other}"))),

@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 
@@ -35,7 +34,7 @@ impl Liveness {
         let session = |b: &Broker| {
             (b.id, Session { epoch: b.epoch, ends: ends(b), metadata_offset: -1, shutdown_offset: None })
         };
-        self.sessions = image.brokers().map(session).collect_map();
+        self.sessions = image.brokers().map(session).collect();
     }
 
     /// Removes all sessions.

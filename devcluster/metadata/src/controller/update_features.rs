@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::features::{
     self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
 };
@@ -117,7 +116,7 @@ impl Controller {
         let mut wanted: BTreeMap<String, i16> = self.image.features().clone();
         // If a feature occurs twice, the last level applies, as in Kafka.
         let updates: BTreeMap<String, &FeatureUpdateKey> =
-            updates.iter().map(|update| (update.feature.to_string(), update)).collect_map();
+            updates.iter().map(|update| (update.feature.to_string(), update)).collect();
         wanted.extend(updates.iter().map(|(name, update)| (name.clone(), update.max_version_level)));
         let mut records = Vec::new();
         for (name, update) in updates {

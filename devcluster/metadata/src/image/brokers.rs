@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::features::KRAFT_VERSION;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Uuid};
 use kr_wire::metadata_records::{
@@ -111,7 +110,7 @@ pub struct Registrations {
 
 fn ranges(features: &[FeatureRange]) -> BTreeMap<String, (i16, i16)> {
     let range = |f: &FeatureRange| (f.name.clone(), (f.min_supported_version, f.max_supported_version));
-    features.iter().map(range).collect_map()
+    features.iter().map(range).collect()
 }
 
 fn range_records(features: &BTreeMap<String, (i16, i16)>) -> Vec<FeatureRange> {

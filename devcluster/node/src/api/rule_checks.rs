@@ -1,6 +1,5 @@
 //! Checks selectors and fault rules against the table of APIs, so that a rule that can never fire is refused.
 
-use kr_collections::OrderBy as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::items::ResourceKinds;
 use kr_wire::time::Mono;
@@ -14,7 +13,7 @@ use crate::selection::{Api, Selector, SelectorError, Source};
 /// Returns the errors that a rule can inject into an API, ordered by name.
 pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     let mut codes: Vec<ErrorCode> = ErrorCode::all().filter(|code| can_return(api, *code)).collect();
-    codes.order_by_key(|code| code.name());
+    codes.sort_by_key(|code| code.name());
     codes
 }
 

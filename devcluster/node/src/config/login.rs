@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::configs::{broker_key, list};
 use kr_kafka::jaas::{self, JaasEntry};
 use kr_kafka::principal_rules::PrincipalRules;
@@ -104,7 +103,7 @@ impl TlsSettings {
     pub(super) fn read(properties: &ListenerProperties<'_>, has_sasl: bool) -> Result<Self, ListenerError> {
         const RULES: &str = "ssl.principal.mapping.rules";
         let mut values: BTreeMap<_, _> =
-            TLS_KEYS.into_iter().filter_map(|key| Some((key, properties.text(key)?))).collect_map();
+            TLS_KEYS.into_iter().filter_map(|key| Some((key, properties.text(key)?))).collect();
         if !values.contains_key("ssl.keystore.location") && !values.contains_key("ssl.keystore.key") {
             return Err(properties.missing("ssl.keystore.location", "a key store"));
         }
@@ -198,7 +197,7 @@ fn passwords(properties: &ListenerProperties<'_>) -> Result<BTreeMap<String, Str
     let entry =
         entry.ok_or_else(|| properties.missing(&key, "an entry with options user_NAME=\"PASSWORD\""))?;
     let user = |(name, password): (String, String)| Some((name.strip_prefix("user_")?.to_owned(), password));
-    Ok(entry.options.into_iter().filter_map(user).collect_map())
+    Ok(entry.options.into_iter().filter_map(user).collect())
 }
 
 /// Rules for the tokens of OAUTHBEARER.

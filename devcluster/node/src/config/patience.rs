@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::{NodeConfig, Profile};
@@ -59,5 +58,5 @@ impl NodeConfig {
 }
 
 fn for_each(nodes: &BTreeSet<NodeId>, extra: Duration) -> ExtraTime {
-    nodes.iter().filter(|_| !extra.is_zero()).map(|id| (*id, extra)).collect_map()
+    nodes.iter().filter(|_| !extra.is_zero()).map(|id| (*id, extra)).collect()
 }

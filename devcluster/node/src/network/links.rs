@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
-use kr_collections::CollectMap as _;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::ids::{NodeId, ProducerId};
@@ -276,7 +275,7 @@ impl Links {
                         .api_keys
                         .iter()
                         .map(|row| (row.api_key, (row.min_version, row.max_version)))
-                        .collect_map();
+                        .collect();
                     link.stage = Stage::Up;
                     link.drain(node_id, out)
                 }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_log::Piece;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
@@ -58,7 +57,7 @@ impl Observer {
     fn update_topic_names(&mut self, image: &Image, offset: Offset) {
         if self.names_offset.replace(offset) != Some(offset) {
             self.topic_names =
-                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect_map());
+                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect());
         }
     }
 

@@ -12,7 +12,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_metadata::image::Image;
 use kr_wire::time::Mono;
@@ -63,8 +62,8 @@ impl Quotas {
         if self.is_enforced && std::mem::take(&mut self.is_outdated) {
             let quotas = image.quotas().iter();
             self.entities = quotas
-                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect_map()), values.clone()))
-                .collect_map();
+                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect()), values.clone()))
+                .collect();
         }
         !self.entities.is_empty()
     }

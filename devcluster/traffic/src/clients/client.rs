@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use kr_collections::CollectMap as _;
 use kr_wire::time::Now;
 
 use super::commits::Commits;
@@ -107,7 +106,7 @@ impl ClientStats {
             connections: self.connections,
             first_seen_ms: self.first_seen.wall_ms,
             last_seen_ms: self.last_seen.wall_ms,
-            requests: requests.collect_map(),
+            requests: requests.collect(),
             failed_requests: self.errors.failed_requests,
             produced_records: self.producing.records,
             requests_per_second: rate(amounts.requests),

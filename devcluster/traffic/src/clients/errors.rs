@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_node::ServedRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
@@ -119,7 +118,7 @@ impl Errors {
             return &mut self.runs[known];
         }
         if self.runs.len() >= MAX_ERRORS {
-            self.runs.order_by_key(|run| (run.reported.is_some(), run.last.mono));
+            self.runs.sort_by_key(|run| (run.reported.is_some(), run.last.mono));
             self.runs.remove(0);
         }
         self.runs.push(ErrorRun {

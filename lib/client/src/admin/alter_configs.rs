@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use kafka_protocol::messages::IncrementalAlterConfigsRequest;
 use kafka_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::configs::ConfigTarget;
@@ -134,7 +133,7 @@ impl Client {
             }
         }
         let indexes: BTreeMap<&ConfigTarget, usize> =
-            changes.iter().map(|(target, _)| target).zip(0..).collect_map();
+            changes.iter().map(|(target, _)| target).zip(0..).collect();
         results.sort_by_cached_key(|(target, _)| indexes.get(target).copied());
         Ok(results)
     }
@@ -168,7 +167,7 @@ impl Client {
         let answer = self.ask(route, &what, build).await?;
         let responses = answer.response.responses.iter();
         let responses: BTreeMap<_, _> =
-            responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect_map();
+            responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect();
         let result = |(target, _): &(ConfigTarget, Vec<ConfigEdit>)| {
             let (kind, name) = target.resource();
             let what = target.attempt("change the configs of");

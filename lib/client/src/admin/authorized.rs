@@ -12,7 +12,6 @@ use kafka_protocol::messages::{
     ElectLeadersRequest, GroupId, OffsetDeleteRequest, RemoveRaftVoterRequest, UnregisterBrokerRequest,
     WriteTxnMarkersRequest,
 };
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::UnregisterControllerRequest;
 
@@ -137,7 +136,7 @@ impl Client {
             let allowed = AuthorizedOperations::from_wire(topic.topic_authorized_operations)?;
             Some((topic.name?.as_str().to_owned(), allowed))
         });
-        topics.collect_map()
+        topics.collect()
     }
 
     /// Returns the operations that are allowed on each group, as far as they are known. The groups need not exist.
@@ -154,10 +153,10 @@ impl Client {
                 let allowed = AuthorizedOperations::from_wire(group.authorized_operations);
                 (group.group_id.as_str().to_owned(), Ok(allowed))
             });
-            Ok(groups.collect_map())
+            Ok(groups.collect())
         };
         let found = self.ask_coordinators(ids, "describe groups", ask).await;
-        found.into_iter().filter_map(|(id, allowed)| Some((id, allowed.ok()??))).collect_map()
+        found.into_iter().filter_map(|(id, allowed)| Some((id, allowed.ok()??))).collect()
     }
 }
 

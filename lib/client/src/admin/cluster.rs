@@ -1,7 +1,6 @@
 //! Id, brokers and features of a cluster.
 
 use kafka_protocol::messages::DescribeClusterRequest;
-use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 
@@ -61,7 +60,7 @@ impl Client {
         let response = answer.response;
         let broker = |broker| cluster_node(broker, knows_fenced);
         let mut brokers: Vec<ClusterNode> = response.brokers.iter().filter_map(broker).collect();
-        brokers.order_by_key(|broker| broker.id);
+        brokers.sort_by_key(|broker| broker.id);
         Ok(ClusterInfo {
             cluster_id: Some(response.cluster_id.as_str().to_owned()),
             controller: NodeId::from_wire(response.controller_id.0),

@@ -5,7 +5,6 @@ use std::fmt;
 
 use kafka_protocol::messages::DescribeConfigsRequest;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::wire_enum;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -218,7 +217,7 @@ impl Client {
             (Err(error), [one]) => return Ok(vec![(one.clone(), Err(error))]),
             (answered, _) => answered?,
         };
-        let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), target)).collect_map();
+        let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), target)).collect();
         let described = answer.response.results.into_iter().filter_map(|result| {
             let target = *asked.get(&(result.resource_type, result.resource_name.as_str().to_owned()))?;
             Some((target.clone(), entries(target, result)))
@@ -257,7 +256,7 @@ fn entries(target: &ConfigTarget, result: DescribeConfigsResult) -> Result<Vec<C
     let what = target.attempt("describe the configs of");
     check_code(what, result.error_code, result.error_message.as_ref())?;
     let mut entries: Vec<ConfigEntry> = result.configs.into_iter().map(entry).collect();
-    entries.order_by(|a, b| a.name.cmp(&b.name));
+    entries.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(entries)
 }
 

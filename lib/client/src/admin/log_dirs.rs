@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use kafka_protocol::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, TopicName};
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
@@ -65,7 +64,7 @@ impl Client {
             let topics = topics.map(<[String]>::to_vec);
             async move { (broker, client.log_dirs_of(broker, topics.as_deref()).await) }
         });
-        let found: LogDirs = all_results(asked.collect()).await.into_iter().collect_map();
+        let found: LogDirs = all_results(asked.collect()).await.into_iter().collect();
         self.note_denials("sizes and log directories", found.values());
         found
     }
@@ -160,6 +159,6 @@ impl Client {
             let what = format!("move {partition} of broker {broker}");
             (partition, check_code(what, result.error_code, None))
         };
-        Ok(results.map(result).collect_map())
+        Ok(results.map(result).collect())
     }
 }

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kafka_protocol::messages::DescribeClusterRequest;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{DirectoryId, NodeId};
 
 use super::cluster::{ClusterNode, cluster_node};
@@ -175,7 +174,7 @@ impl Client {
             })
         });
         let mut found: BTreeMap<NodeId, Option<Vec<Feature>>> =
-            all_results(asked.collect()).await.into_iter().collect_map();
+            all_results(asked.collect()).await.into_iter().collect();
         for node in nodes {
             node.features = found.remove(&node.id).flatten();
         }

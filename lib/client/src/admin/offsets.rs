@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -281,7 +280,7 @@ impl Client {
             let refusal = refused(&partition, ErrorCode::UNSUPPORTED_VERSION);
             (partition, Err(refusal))
         };
-        Vec::into_iter(too_new).map(unsupported).collect_map()
+        Vec::into_iter(too_new).map(unsupported).collect()
     }
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use kafka_protocol::messages::DescribeProducersRequest;
 use kafka_protocol::messages::describe_producers_request::TopicRequest;
-use kr_collections::OrderBy as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::describe_producers_response::ProducerState;
@@ -78,7 +77,7 @@ impl Client {
                         found.error_message.as_ref(),
                     );
                     let mut producers: Vec<_> = found.active_producers.iter().map(producer).collect();
-                    producers.order_by_key(|producer| producer.id);
+                    producers.sort_by_key(|producer| producer.id);
                     (topic_partition, checked.map(|()| producers))
                 }));
                 None

@@ -2,7 +2,6 @@
 
 use kafka_protocol::messages::describe_quorum_request::{PartitionData, TopicData};
 use kafka_protocol::messages::{DescribeQuorumRequest, TopicName};
-use kr_collections::OrderBy as _;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::DescribeQuorumResponse;
 use kr_wire::messages::describe_quorum_response::{self, ReplicaState};
@@ -134,7 +133,7 @@ fn replicas(states: &[ReplicaState]) -> Vec<QuorumReplica> {
         last_caught_up_ms: Some(state.last_caught_up_timestamp).filter(|ms| *ms >= 0),
     };
     let mut replicas: Vec<QuorumReplica> = states.iter().map(replica).collect();
-    replicas.order_by_key(|replica| replica.id);
+    replicas.sort_by_key(|replica| replica.id);
     replicas
 }
 

@@ -9,7 +9,6 @@ use kafka_protocol::messages::list_partition_reassignments_request::ListPartitio
 use kafka_protocol::messages::{
     AlterPartitionReassignmentsRequest, BrokerId, ListPartitionReassignmentsRequest,
 };
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
@@ -84,7 +83,7 @@ impl Client {
             let what = format!("reassign {name}");
             (name, check_code(what, result.error_code, result.error_message.as_ref()))
         };
-        let mut results: BTreeMap<_, _> = results.map(result).collect_map();
+        let mut results: BTreeMap<_, _> = results.map(result).collect();
         for name in wanted.keys() {
             results.entry(name.clone()).or_insert_with(|| {
                 let reason = "the response does not contain it".to_owned();
@@ -147,5 +146,5 @@ fn ongoing_reassignments(
         };
         (name, reassignment)
     });
-    found.collect_map()
+    found.collect()
 }

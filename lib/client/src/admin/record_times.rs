@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_wire::batch::{BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::error_code::ErrorCode;
@@ -166,7 +165,7 @@ fn record_response(
     };
     let is_alone = wanted.len() == 1;
     let from: BTreeMap<&TopicPartition, Offset> =
-        wanted.iter().map(|wanted| (&wanted.topic_partition, wanted.from)).collect_map();
+        wanted.iter().map(|wanted| (&wanted.topic_partition, wanted.from)).collect();
     let step = |(topic_partition, answer): &(TopicPartition, FetchPartitionResponse)| {
         let from = *from.get(topic_partition)?;
         Some((topic_partition.clone(), next_step(topic_partition, from, answer, is_alone)))

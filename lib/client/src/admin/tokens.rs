@@ -7,7 +7,6 @@ use kafka_protocol::messages::{
     CreateDelegationTokenRequest, DescribeDelegationTokenRequest, ExpireDelegationTokenRequest,
     RenewDelegationTokenRequest,
 };
-use kr_collections::OrderBy as _;
 
 use super::wire_text;
 use crate::Client;
@@ -136,7 +135,7 @@ impl Client {
             hmac: token.hmac,
         });
         let mut tokens: Vec<DelegationToken> = tokens.collect();
-        tokens.order_by(|a, b| a.id.cmp(&b.id));
+        tokens.sort_by(|a, b| a.id.cmp(&b.id));
         Ok(tokens)
     }
 

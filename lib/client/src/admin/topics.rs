@@ -13,7 +13,6 @@ use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
 use kafka_protocol::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, MetadataRequest, TopicName,
 };
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
@@ -186,8 +185,7 @@ impl Client {
     ) -> Result<TopicResult<CreatedTopic>, Error> {
         let what = if validate_only { "try to create topics" } else { "create topics" };
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
-        let by_name: BTreeMap<&String, &NewTopic> =
-            topics.iter().map(|topic| (&topic.name, topic)).collect_map();
+        let by_name: BTreeMap<&String, &NewTopic> = topics.iter().map(|topic| (&topic.name, topic)).collect();
         let largest = topics.iter().map(NewTopic::records).max().unwrap_or(1);
         self.change_topics(
             what,
@@ -464,6 +462,6 @@ fn created(result: &CreatableTopicResult, version: i16) -> CreatedTopic {
         replication_factor: Some(result.replication_factor).filter(|count| tells && *count >= 0),
         configs: (result.configs.iter().flatten())
             .filter_map(|config| Some((config.name.to_string(), config.value.as_ref()?.to_string())))
-            .collect_map(),
+            .collect(),
     }
 }

@@ -7,7 +7,6 @@ use kafka_protocol::messages::{
     DescribeTransactionsRequest, InitProducerIdRequest, ListTransactionsRequest, ProducerId, TopicName,
     TransactionalId, WriteTxnMarkersRequest,
 };
-use kr_collections::OrderBy as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::messages::describe_transactions_response::TransactionState;
@@ -100,7 +99,7 @@ impl Client {
             }
         }
         listed.transactions.sort();
-        listed.failures.order_by_key(|(broker, _)| *broker);
+        listed.failures.sort_by_key(|(broker, _)| *broker);
         Ok(listed)
     }
 

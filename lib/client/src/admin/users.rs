@@ -10,7 +10,6 @@ use kafka_protocol::messages::alter_user_scram_credentials_request::{
 };
 use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
 use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
-use kr_collections::OrderBy as _;
 use kr_kafka::scram::ScramMechanism;
 use kr_wire::error_code::ErrorCode;
 
@@ -75,7 +74,7 @@ impl Client {
                     iterations: info.iterations,
                 })
                 .collect();
-            credentials.order_by_key(|credential| credential.mechanism);
+            credentials.sort_by_key(|credential| credential.mechanism);
             let checked = match result.error_code {
                 code if code == ErrorCode::RESOURCE_NOT_FOUND.0 => {
                     Err(Error::broker(what, ErrorCode(code), Some("the user has no SCRAM credential")))
@@ -85,7 +84,7 @@ impl Client {
             (name, checked.map(|()| credentials))
         });
         let mut results: UserResults<Vec<ScramCredential>> = results.collect();
-        results.order_by(|a, b| a.0.cmp(&b.0));
+        results.sort_by(|a, b| a.0.cmp(&b.0));
         Ok(results)
     }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 use kr_wire::messages::JoinGroupResponse;
 use tokio::time::Instant;
@@ -51,7 +50,7 @@ impl GroupConsumer {
         let counted = described.into_iter().map(|(name, topic)| {
             (Arc::from(name), topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(0)))
         });
-        let counts = counted.collect_map();
+        let counts: BTreeMap<_, _> = counted.collect();
         let shares = consumer_protocol::range(&members, &counts);
         self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });
         let share = |(member, partitions): (String, Vec<TopicPartition>)| {

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
-
 use super::Secret;
 use super::jaas::JaasEntry;
 use super::value::hidden;
@@ -41,7 +39,7 @@ pub struct AwsOptions {
 impl AwsOptions {
     pub(super) fn set_login(&mut self, entry: &JaasEntry) {
         let option = |name| Some((name, hidden(entry.option(name)?)?));
-        self.login = LOGIN_OPTIONS.into_iter().filter_map(option).collect_map();
+        self.login = LOGIN_OPTIONS.into_iter().filter_map(option).collect();
     }
 
     /// Returns an option of the login module.

@@ -17,7 +17,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kafka_protocol::messages::{GroupId, ShareGroupHeartbeatRequest, TopicName};
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId, Uuid, uuid_text};
 use kr_wire::message::StrBytes;
@@ -356,7 +355,7 @@ impl ShareConsumer {
     fn topic_ids(&self) -> BTreeMap<TopicId, Arc<str>> {
         let view = self.client.view();
         let id = |name: &Arc<str>| Some((view.topic(name)?.id?, Arc::clone(name)));
-        self.options.topics.iter().filter_map(id).collect_map()
+        self.options.topics.iter().filter_map(id).collect()
     }
 
     /// Sends a fetch to each leader without a pending one. Returns the time of the next attempt.
@@ -377,7 +376,7 @@ impl ShareConsumer {
             self.sessions.entry(*leader).or_default();
         }
         let ids: BTreeMap<Arc<str>, TopicId> =
-            self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect_map();
+            self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect();
         let mut wake_at = self.heartbeat_at;
         for (leader, session) in &mut self.sessions {
             let wanted = by_leader.remove(leader).unwrap_or_default();

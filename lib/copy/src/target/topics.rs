@@ -8,7 +8,6 @@ use kr_client::ErrorCode;
 use kr_client::admin::{AclOperation, ConfigDetail, ConfigEntry, ConfigTarget, NewTopic};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::UndoData;
-use kr_collections::CollectMap as _;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
@@ -132,7 +131,7 @@ impl ClusterCopy {
         }
         self.plan_new(&missing, observer).await?;
         if !existing.is_empty() {
-            self.plan_existing(&existing, configs?.into_iter().collect_map(), observer);
+            self.plan_existing(&existing, configs?.into_iter().collect(), observer);
         }
         for failure in failures(denied) {
             if let Some(source) =
@@ -146,7 +145,7 @@ impl ClusterCopy {
 
     /// Returns the names of the sources by those of their targets.
     pub(super) fn sources_by_target(&self) -> BTreeMap<String, String> {
-        self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect_map()
+        self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect()
     }
 
     async fn plan_new(&mut self, sources: &[String], observer: &mut dyn Observer) -> Result<(), OpsError> {
@@ -248,7 +247,7 @@ impl ClusterCopy {
             let entries =
                 described.remove(&ConfigTarget::Topic(name.clone())).and_then(Result::ok).unwrap_or_default();
             topic.configs =
-                entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map();
+                entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect();
             let other_config =
                 self.options.configs.iter().any(|(key, value)| topic.configs.get(key) != Some(value));
             let other_replicas = self.options.replication_factor.is_some_and(|wanted| {

@@ -11,8 +11,6 @@ pub(crate) mod settings;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use kr_collections::OrderBy as _;
-
 pub use self::check::{Check, Finding};
 use crate::facts::Facts;
 
@@ -33,6 +31,6 @@ pub fn run(facts: &Facts, checks: &[&'static Check]) -> Vec<Finding> {
             waived: None,
         }));
     }
-    findings.order_by_key(|finding| std::cmp::Reverse(finding.severity()));
+    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
     findings
 }

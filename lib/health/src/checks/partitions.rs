@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Reason;
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
@@ -217,7 +216,7 @@ fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Sympt
 
 fn one_rack(facts: &Facts) -> Vec<Symptom> {
     let racks: BTreeMap<NodeId, &str> =
-        facts.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect_map();
+        facts.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect();
     let all: BTreeSet<&str> = racks.values().copied().collect();
     if all.len() < 2 {
         return Vec::new();
@@ -254,7 +253,7 @@ fn leaders_not_preferred(facts: &Facts) -> Vec<Symptom> {
 
 /// Reports brokers with at least 50 percent and 10 partitions more than the average.
 fn skew(facts: &Facts, nodes: impl Fn(&Topic, &Partition) -> Vec<NodeId>, verb: &str) -> Vec<Symptom> {
-    let mut counts: BTreeMap<NodeId, usize> = facts.in_service().map(|broker| (broker.id, 0)).collect_map();
+    let mut counts: BTreeMap<NodeId, usize> = facts.in_service().map(|broker| (broker.id, 0)).collect();
     for (topic, partition) in facts.partitions() {
         for node in nodes(topic, partition) {
             if let Some(count) = counts.get_mut(&node) {

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -66,13 +65,13 @@ pub async fn group_positions(
     let mut positions = |name: &str| -> Result<Positions, Error> {
         let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
         let unknown = |(partition, committed)| (partition, Position { committed, ..Position::default() });
-        Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect_map())
+        Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect())
     };
     let with_positions = groups.into_iter().map(|(name, group)| {
         let group = group.map(|group| (group, positions(&name)));
         (name, group)
     });
-    Ok(with_positions.collect_map())
+    Ok(with_positions.collect())
 }
 
 /// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.
@@ -87,7 +86,7 @@ pub(super) async fn offsets(
     }
     let wanted: Vec<_> = partitions.into_iter().map(|partition| (partition.clone(), at)).collect();
     let found = client.offsets_now(&wanted, isolation).await.into_iter();
-    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect_map()
+    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect()
 }
 
 /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.
@@ -161,11 +160,11 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
         case.unreadable = without_end(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
-            .collect_map();
+            .collect();
         case.open = blocked(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), open.get(&partition)?.clone())))
-            .collect_map();
+            .collect();
     }
 }
 
@@ -189,7 +188,7 @@ async fn add_retention(client: &Client, cases: &mut [GroupEvidence]) {
         values.get("cleanup.policy")?.contains("delete").then_some((topic, ms))
     };
     for case in cases {
-        case.retention_ms = with_old_records(case).into_iter().filter_map(retention).collect_map();
+        case.retention_ms = with_old_records(case).into_iter().filter_map(retention).collect();
     }
 }
 
@@ -215,7 +214,7 @@ fn why_unreadable(partition: &TopicPartition, topics: &Result<Topics, Error>) ->
 fn subscribed(seen: &GroupObservation) -> BTreeMap<String, Vec<TopicPartition>> {
     let names = seen.group.members.iter().flat_map(|member| member.topics.iter().flatten());
     let mut topics: BTreeMap<String, Vec<TopicPartition>> =
-        names.map(|name| (name.clone(), Vec::new())).collect_map();
+        names.map(|name| (name.clone(), Vec::new())).collect();
     for partition in seen.positions.keys() {
         if let Some(partitions) = topics.get_mut(&*partition.topic) {
             partitions.push(partition.clone());
@@ -242,7 +241,7 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
     for (observation, seen) in observations.iter().enumerate() {
         let mut lagging: Vec<_> =
             seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
-        lagging.order_by_key(|(_, position)| Reverse(position.lag()));
+        lagging.sort_by_key(|(_, position)| Reverse(position.lag()));
         let unread = lagging.into_iter().filter_map(|(partition, position)| {
             let times = seen.times.partitions.get(partition).filter(|times| times.next.is_none())?;
             let is_stalled = times.committed.at_ms < seen.at_ms;
@@ -254,6 +253,6 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
         });
         wanted.extend(unread.enumerate());
     }
-    wanted.order_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
+    wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
     wanted.into_iter().map(|(_, (_, record))| record).collect()
 }

@@ -8,7 +8,6 @@ use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget, LogDir, QuorumS
 use kr_client::connection::probe::{self, Step};
 use kr_client::connection::raw::dial;
 use kr_client::{Address, Client, Error, Route, Topics};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_wire::ids::NodeId;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -89,16 +88,12 @@ impl NodeRequest {
         );
         let mut errors: Vec<_> =
             unread.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
-        let mut facts = NodeFacts {
-            processes: processes.into_iter().collect_map(),
-            voters,
-            quorums,
-            ..NodeFacts::default()
-        };
+        let mut facts =
+            NodeFacts { processes: processes.into_iter().collect(), voters, quorums, ..NodeFacts::default() };
         facts.configs = settings
             .into_iter()
             .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
-            .collect_map();
+            .collect();
         for (broker, dirs) in dirs {
             match dirs {
                 Ok(dirs) => drop(facts.log_dirs.insert(broker, dirs.into_iter().map(disk).collect())),
@@ -108,9 +103,8 @@ impl NodeRequest {
         if facts.configs.values().any(|settings| settings.get(RATES[1]).is_some_and(|rate| rate.is_own)) {
             let topics = self.lagging_topics.iter().cloned().map(ConfigTarget::Topic);
             let lists = config_values(client, topics, &[REPLICAS[1]]).await.into_iter();
-            facts.throttled = lists
-                .filter_map(|(topic, mut values)| Some((topic, values.remove(REPLICAS[1])?)))
-                .collect_map();
+            facts.throttled =
+                lists.filter_map(|(topic, mut values)| Some((topic, values.remove(REPLICAS[1])?))).collect();
         }
         (facts, errors)
     }
@@ -140,7 +134,7 @@ impl NodeRequest {
             .map(|address| timeout(client.patience(NODE_WAIT), quorum_view(client.clone(), address.clone())));
         let mut views: Vec<_> =
             JoinSet::from_iter(asked).join_all().await.into_iter().flatten().flatten().collect();
-        views.order_by(|one, other| one.address.cmp(&other.address));
+        views.sort_by(|one, other| one.address.cmp(&other.address));
         views
     }
 }
@@ -222,7 +216,7 @@ async fn knock_all(client: &Client, voters: Vec<(Option<NodeId>, Address)>) -> V
         async move { VoterProbe { id, process: knock(&client, &address).await, address: address.to_string() } }
     });
     let mut probes = JoinSet::from_iter(asked).join_all().await;
-    probes.order_by(|one, other| (one.id, &one.address).cmp(&(other.id, &other.address)));
+    probes.sort_by(|one, other| (one.id, &one.address).cmp(&(other.id, &other.address)));
     probes
 }
 
@@ -291,7 +285,7 @@ pub async fn configs(
                 let settings = entries.into_iter().filter_map(|entry| {
                     Some((entry.name, Setting { value: entry.value?, is_own: is_own(entry.source) }))
                 });
-                known.insert(target.resource().1, settings.collect_map());
+                known.insert(target.resource().1, settings.collect());
             }
             Err(error) => errors.push((format!("configs of {target}"), error)),
         }
@@ -307,6 +301,6 @@ pub async fn config_values(
 ) -> BTreeMap<String, BTreeMap<String, String>> {
     let (known, _) = configs(client, &targets.collect::<Vec<_>>(), Some(keys)).await;
     let values =
-        |settings: Settings| settings.into_iter().map(|(key, setting)| (key, setting.value)).collect_map();
-    known.into_iter().map(|(name, settings)| (name, values(settings))).collect_map()
+        |settings: Settings| settings.into_iter().map(|(key, setting)| (key, setting.value)).collect();
+    known.into_iter().map(|(name, settings)| (name, values(settings))).collect()
 }

@@ -6,7 +6,6 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::time::{Instant, sleep};
@@ -126,13 +125,13 @@ impl<'a> GroupSurvey<'a> {
         let mut cases: BTreeMap<String, GroupEvidence> = first
             .into_iter()
             .map(|seen| (seen.group.id.clone(), GroupEvidence::of(seen.clone(), seen)))
-            .collect_map();
+            .collect();
         let mut done = Vec::new();
         for interval in 0..=INTERVALS_MAX {
             let (open, closed): (Vec<_>, Vec<_>) =
                 cases.into_iter().partition(|(_, case)| needs_more(case, interval));
             done.extend(closed.into_iter().map(|(_, case)| case));
-            cases = open.into_iter().collect_map();
+            cases = open.into_iter().collect();
             if cases.is_empty() {
                 break;
             }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Topic;
-use kr_collections::CollectMap as _;
 use kr_kafka::coordinator::partition_for;
 use kr_kafka::finding::Severity;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
@@ -23,7 +22,7 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     add_offsets_topic(facts, causes);
     add_transactions(facts, causes);
     let topics: BTreeMap<&str, &Topic> =
-        facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
+        facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
     let mut own = Vec::new();
     let problems =
         facts.groups.iter().map(|group| (&group.id, group.problem.as_ref(), suspects(group, &topics)));

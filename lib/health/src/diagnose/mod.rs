@@ -11,8 +11,6 @@ mod tests;
 
 use std::cmp::Reverse;
 
-use kr_collections::OrderBy as _;
-
 use crate::cause::{Cause, CauseKind};
 use crate::facts::Facts;
 
@@ -36,6 +34,6 @@ pub fn diagnose(facts: &Facts) -> Vec<Cause> {
     // Past elections come after what is wrong now, which often has caused them.
     let is_past =
         |cause: &Cause| matches!(cause.kind, CauseKind::UncleanElection | CauseKind::UnsteadyController);
-    causes.order_by_key(|cause| (!cause.is_alarm(), is_past(cause), Reverse(cause.severity), cause.kind));
+    causes.sort_by_key(|cause| (!cause.is_alarm(), is_past(cause), Reverse(cause.severity), cause.kind));
     causes
 }

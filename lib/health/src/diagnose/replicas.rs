@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::Severity;
 use kr_text::list::comma_separated;
 use kr_text::shell::operand;
@@ -39,7 +38,7 @@ struct Links<'a> {
 pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let by_node = |is_wanted: fn(CauseKind) -> bool| -> BTreeMap<NodeId, usize> {
         let wanted = causes.iter().enumerate().filter(|(_, cause)| is_wanted(cause.kind));
-        wanted.flat_map(|(index, cause)| cause.scope.nodes.iter().map(move |id| (*id, index))).collect_map()
+        wanted.flat_map(|(index, cause)| cause.scope.nodes.iter().map(move |id| (*id, index))).collect()
     };
     let (absent, disks) =
         (by_node(|kind| kind < CauseKind::DiskFailed), by_node(|kind| kind == CauseKind::DiskFailed));

@@ -23,7 +23,6 @@
 //! | never-committed | a partition has records, but no committed offset |
 //! | idle-members | there are more members than partitions |
 
-use kr_collections::OrderBy as _;
 use kr_text::count::counted;
 use serde::{Deserialize, Serialize};
 
@@ -99,7 +98,7 @@ impl GroupEvidence {
         if found.iter().any(|finding| finding.id == "rebalance-loop") {
             found.retain(|finding| !EFFECTS_OF_LOOP.contains(&finding.id));
         }
-        found.order_by_key(|finding| !finding.is_problem);
+        found.sort_by_key(|finding| !finding.is_problem);
         found
     }
 

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kr_client::admin::GroupDescription;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::packed::{PackedList, PackedObservation};
@@ -61,8 +60,8 @@ impl GroupHistory {
     pub fn before(&self, at_ms: i64) -> Option<GroupObservation> {
         let latest =
             self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
-        let partitions =
-            latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect_map();
+        let partitions: BTreeMap<_, _> =
+            latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect();
         Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
     }
 

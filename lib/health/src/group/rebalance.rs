@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
-
 use super::finding::{GroupFinding, problem, truncate_evidence};
 use super::{GroupEvidence, GroupObservation, PartitionTimes, Since, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
@@ -175,7 +173,7 @@ pub(super) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
         .iter()
         .filter(|member| member.is_behind(first))
         .map(|member| (member.id.as_str(), member.epoch))
-        .collect_map();
+        .collect();
     let is_late = |member: &&GroupMember| {
         member.is_behind(second) && was_behind.get(member.id.as_str()) == Some(&member.epoch)
     };
@@ -202,11 +200,11 @@ pub(super) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
 /// Returns the member that reads each partition, or that was the last to read it.
 fn holders(seen: &GroupObservation) -> BTreeMap<&TopicPartition, &GroupMember> {
     let members: BTreeMap<&str, &GroupMember> =
-        seen.group.members.iter().map(|member| (member.id.as_str(), member)).collect_map();
+        seen.group.members.iter().map(|member| (member.id.as_str(), member)).collect();
     let former = seen.times.partitions.iter().filter_map(|(partition, times)| {
         Some((partition, *members.get(times.owners.first()?.member.as_str())?))
     });
-    former.chain(seen.assigned().into_iter().map(|(partition, owners)| (partition, owners[0]))).collect_map()
+    former.chain(seen.assigned().into_iter().map(|(partition, owners)| (partition, owners[0]))).collect()
 }
 
 /// Returns the partitions in a member's target assignment that it has not received yet, with the member that still

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -153,7 +152,7 @@ impl GroupTimes {
             state: state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             written_ms: previous.and_then(|previous| written_ms(previous, now)),
-            partitions: now.positions.iter().map(partition).collect_map(),
+            partitions: now.positions.iter().map(partition).collect(),
         }
     }
 }

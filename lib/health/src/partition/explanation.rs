@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -265,7 +264,7 @@ impl PartitionEvidence {
                 add(Confidence::Certain, Some(id), finding);
             }
         }
-        lines.order_by_key(|line| line.confidence);
+        lines.sort_by_key(|line| line.confidence);
         // Each transaction of the partition has a line of its own.
         let causes = self.causes.iter().filter(|cause| cause.kind != CauseKind::HangingTransaction);
         causes.map(|cause| Evidence::of_cause(cause)).chain(lines).collect()

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use kr_collections::OrderBy as _;
 use kr_text::count::counted;
 use kr_text::shell::operand;
 use kr_text::size::human_bytes;
@@ -188,7 +187,7 @@ pub fn findings(
     for id in replication.replicas.iter().copied().filter(is_missing) {
         findings.push(PartitionFinding { broker: Some(id), cause: Reason::of(&facts(id)) });
     }
-    findings.order_by_key(PartitionFinding::confidence);
+    findings.sort_by_key(PartitionFinding::confidence);
     findings
 }
 

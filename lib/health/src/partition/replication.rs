@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use kr_client::admin::{Reassignment, TopicPartition};
@@ -96,12 +95,7 @@ impl AddedReplicas {
 
 impl From<&BTreeMap<TopicPartition, Reassignment>> for AddedReplicas {
     fn from(under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
-        Self(
-            under_way
-                .iter()
-                .map(|(partition, moving)| (partition.clone(), moving.adding.clone()))
-                .collect_map(),
-        )
+        Self(under_way.iter().map(|(partition, moving)| (partition.clone(), moving.adding.clone())).collect())
     }
 }
 

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use kr_collections::OrderBy as _;
 use kr_wire::primitives::{Reader, Writer};
 
 use super::index::{AclIndex, AclQuestion};
@@ -71,7 +70,7 @@ pub fn minimized(acls: Vec<Acl>) -> Vec<Acl> {
         _ => index.covering(acl).iter().any(|wider| *wider != acl),
     };
     let mut needed: Vec<Acl> = acls.iter().filter(|acl| !is_implied(acl)).cloned().collect();
-    needed.order_by(|a, b| a.principal.cmp(&b.principal));
+    needed.sort_by(|a, b| a.principal.cmp(&b.principal));
     needed
 }
 

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use kr_collections::CollectMap as _;
-
 use crate::configs::{self, Key, Kind, Rule, Update};
 
 const TABLE: &str = include_str!("../../data/broker-keys.tsv");
@@ -19,7 +17,7 @@ const THROTTLES: [&str; 3] = [
 static KEYS: LazyLock<BTreeMap<&str, Key>> = LazyLock::new(|| {
     let rows = TABLE.lines().map(|line| row(line).expect("the table is generated"));
     let throttles = THROTTLES.into_iter().filter_map(configs::broker_key).copied();
-    rows.chain(throttles).map(|key| (key.name, key)).collect_map()
+    rows.chain(throttles).map(|key| (key.name, key)).collect()
 });
 
 fn row(line: &'static str) -> Option<Key> {

@@ -9,7 +9,6 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use kr_collections::CollectMap as _;
 use kr_text::env_file::{self, Variables};
 use kr_text::file::ReadError;
 use kr_text::properties;
@@ -94,7 +93,7 @@ impl Properties {
     /// Resolves placeholders. `expand` returns a value with its placeholders replaced, or `None` if it cannot.
     pub fn resolve(&mut self, expand: impl Fn(&str) -> Option<String>) {
         let values = self.entries().map(|(_, value)| value.trim()).filter(|value| has_placeholder(value));
-        self.resolved = values.filter_map(|value| Some((value.to_owned(), expand(value)?))).collect_map();
+        self.resolved = values.filter_map(|value| Some((value.to_owned(), expand(value)?))).collect();
     }
 
     /// Returns a copy in which resolved values are written out.

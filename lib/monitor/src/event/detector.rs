@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 
 use crate::event::known_state::KnownState;
@@ -234,7 +233,7 @@ impl EventDetector {
 
     fn look_at_groups(&mut self, groups: &[Group], gaps: &[UnknownReason], at: Time, events: &mut Events) {
         let mut now: States =
-            groups.iter().map(|group| (Arc::clone(&group.id), group.state.clone())).collect_map();
+            groups.iter().map(|group| (Arc::clone(&group.id), group.state.clone())).collect();
         let is_complete = gaps.is_empty();
         let Some(SeenGroups { at: since, states: before, is_complete: was_complete }) = self.groups.take()
         else {

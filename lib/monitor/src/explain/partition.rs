@@ -1,7 +1,6 @@
 //! Explains the state of a partition, and the effect of a further failure.
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_health::{BlockingTransaction, BrokerState, PartitionFinding, Reason, ReplicaFacts, Replication};
 use kr_text::count::counted;
 use kr_text::shell::operand;
@@ -40,7 +39,7 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
         explanations.push(not_preferred(cluster, topic_partition, &partition));
     }
     // The reason for a missing leader comes first.
-    explanations.order_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
+    explanations.sort_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
     explanations
 }
 

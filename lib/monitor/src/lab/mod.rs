@@ -5,7 +5,6 @@ pub mod report;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -125,7 +124,7 @@ impl Lab {
     pub fn observe(&mut self, at: Time, nodes: Result<Vec<Node>, Arc<str>>) {
         match nodes {
             Ok(mut nodes) => {
-                nodes.order_by_key(|node| node.id);
+                nodes.sort_by_key(|node| node.id);
                 (self.nodes, self.as_of, self.gap) = (nodes, Some(at), None);
             }
             Err(gap) => self.gap = Some(gap),

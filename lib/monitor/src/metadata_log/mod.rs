@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::admin::{LogBatch, TopicPartition};
-use kr_collections::OrderBy as _;
 use kr_wire::batch::{Batch, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
@@ -122,7 +121,7 @@ impl LogState {
         self.changed.clear();
         self.gone.clear();
         let mut topics: Vec<_> = self.topics.iter().map(|(id, topic)| self.columns(*id, topic)).collect();
-        topics.order_by(|left, right| left.name.cmp(&right.name));
+        topics.sort_by(|left, right| left.name.cmp(&right.name));
         snapshot::Topics { is_complete: true, topics, gone: Vec::new() }
     }
 
@@ -135,7 +134,7 @@ impl LogState {
         }
         let topic = |id: &TopicId| Some(self.columns(*id, self.topics.get(id)?));
         let mut topics: Vec<_> = changed.iter().filter_map(topic).collect();
-        topics.order_by(|left, right| left.name.cmp(&right.name));
+        topics.sort_by(|left, right| left.name.cmp(&right.name));
         // A topic that was deleted and recreated still exists.
         let is_back = |name: &Arc<str>| topics.iter().any(|topic| topic.name == *name);
         let gone = gone.into_iter().filter(|name| !is_back(name)).collect();
@@ -153,7 +152,7 @@ impl LogState {
                 last_known: Ok(row.last_known.to_vec()),
             })
             .collect();
-        found.order_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+        found.sort_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 
@@ -171,7 +170,7 @@ impl LogState {
         };
         let mut found: Vec<OngoingReassignment> =
             self.reassignments.partitions().filter_map(moving).collect();
-        found.order_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+        found.sort_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 

@@ -8,7 +8,6 @@ use kr_client::admin::{
     QuorumReplica as Replica, QuorumStatus, TopicPartition,
 };
 use kr_client::{Error, ErrorClass};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
@@ -55,7 +54,7 @@ pub fn offsets(
         Ok(found) => found.offset.ok_or_else(|| UnknownReason::Failed("the broker reports no offset".into())),
         Err(error) => Err(gap(&error)),
     };
-    found.into_iter().map(|(partition, result)| (partition, known(result))).collect_map()
+    found.into_iter().map(|(partition, result)| (partition, known(result))).collect()
 }
 
 /// Returns the topics of a Metadata response. `asked` contains the requested names, or `None` for all topics. Unchanged
@@ -76,7 +75,7 @@ pub fn topics(
             Some(known.known(topic.name.as_ref()?, &room.columns))
         })
         .collect();
-    topics.order_by(|left, right| left.name.cmp(&right.name));
+    topics.sort_by(|left, right| left.name.cmp(&right.name));
     let is_gone = |name: &&Arc<str>| {
         let told =
             response.topics.iter().find(|topic| topic.name.as_ref().is_some_and(|n| n.as_str() == &***name));
@@ -100,7 +99,7 @@ impl TopicBuffers {
         self.columns.id = Some(TopicId(topic.topic_id)).filter(|id| !id.is_zero());
         self.columns.is_internal = topic.is_internal;
         let mut rows: Vec<_> = topic.partitions.iter().collect();
-        rows.order_by_key(|row| row.partition_index);
+        rows.sort_by_key(|row| row.partition_index);
         for (index, row) in (0..).zip(rows) {
             // While the metadata of a new topic spreads, partitions may be missing. Ignore those after a gap.
             if row.partition_index != index {

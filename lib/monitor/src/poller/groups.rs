@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_health::collect;
 use kr_health::collect::RecordLookup;
 use kr_health::{
@@ -69,7 +68,7 @@ impl GroupWatch {
                 groups.extend(
                     self.listed.drain(..).filter(is_missed).map(|group| Group { state: None, ..group }),
                 );
-                groups.order_by(|one, other| one.id.cmp(&other.id));
+                groups.sort_by(|one, other| one.id.cmp(&other.id));
                 self.watched.retain(|id, _| find(groups, id).is_some());
                 self.listed.clone_from(groups);
             }
@@ -226,7 +225,7 @@ impl GroupRequest {
 pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
     let (findings, seen) = (case.findings(), &case.second);
     let indexes: BTreeMap<&str, usize> =
-        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect_map();
+        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect();
     let owner = |owner: &PartitionOwner| {
         let member = *indexes.get(owner.member.as_str())?;
         Some(ReportedOwner { member, since: owner.since, is_former: owner.is_former })

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
-use kr_collections::CollectMap as _;
 use kr_health::collect::NodeRequest;
 use kr_health::{Facts, ReplicaProgress};
 use kr_wire::ids::NodeId;
@@ -39,7 +38,7 @@ impl Poller {
     pub(super) fn node_request(&self) -> NodeRequest {
         let mut request = NodeRequest::of(&Facts {
             brokers: self.cluster.iter().flat_map(|cluster| &cluster.brokers).map(Broker::node).collect(),
-            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect_map(),
+            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect(),
             quorum: self.nodes.quorum.clone(),
             silent_quorum: self.nodes.is_quorum_silent.then(String::new),
             ..Facts::default()

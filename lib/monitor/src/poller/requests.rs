@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::{Address, Client, Error, Route, Topics};
-use kr_collections::OrderBy as _;
 use kr_health::collect::probe_broker;
 use kr_health::nodes::Process;
 use kr_wire::fetch::IsolationLevel;
@@ -97,7 +96,7 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         let is_missing = |known: &&Broker| !info.brokers.iter().any(|broker| broker.id == known.id);
         let fenced = known.iter().filter(is_missing).map(|known| Broker { is_fenced: true, ..known.clone() });
         brokers.extend(fenced);
-        brokers.order_by_key(|broker| broker.id);
+        brokers.sort_by_key(|broker| broker.id);
     }
     let zookeeper_controller = if has_quorum { None } else { info.controller };
     Ok(Cluster {
@@ -347,7 +346,7 @@ async fn epoch_starts(
             });
         }
     }
-    epochs.order_by_key(|known| std::cmp::Reverse(known.epoch));
+    epochs.sort_by_key(|known| std::cmp::Reverse(known.epoch));
     Ok(epochs)
 }
 

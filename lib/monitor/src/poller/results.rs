@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_client::Error;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::exact::combine;
@@ -163,7 +162,7 @@ impl Poller {
     fn fill_starts(&mut self, ends: &mut [PartitionEnds]) {
         if ends.iter().any(|ends| ends.start != Err(UnknownReason::NotAsked)) {
             self.starts =
-                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect_map();
+                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect();
             return;
         }
         for ends in ends {

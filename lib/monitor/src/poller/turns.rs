@@ -6,8 +6,6 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
-
 /// Number of partitions in a turn, which then transfers 1 to 1.5 MB.
 const TURN_PARTITIONS: usize = 7_500;
 /// Part of them that is reserved for a closer look.
@@ -65,10 +63,10 @@ pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
         spent += if has_room { cost(group) } else { 0 };
         has_room
     };
-    groups.order_by_key(|group| Reverse((group.urgency, group.waited_ms)));
+    groups.sort_by_key(|group| Reverse((group.urgency, group.waited_ms)));
     let mut turn: Vec<_> =
         groups.extract_if(.., |group| is_urgent(group) && has_room(group, CLOSE_PARTITIONS)).collect();
-    groups.order_by_key(|group| Reverse(group.waited_ms));
+    groups.sort_by_key(|group| Reverse(group.waited_ms));
     turn.extend(
         groups.into_iter().filter(|group| group.waited_ms >= due_ms && has_room(group, TURN_PARTITIONS)),
     );

@@ -1,14 +1,13 @@
 //! Requests of the polls that recordings do not contain: the readers and configs of a topic, transactional ids, and
 //! ACLs. A failure is part of the result, so that a page never shows an unknown list as empty.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::admin::{
     AclFilter, ConfigEntry, ConfigSource, ConfigTarget, Listing, TransactionFilter, is_open_transaction,
 };
 use kr_client::{Client, ErrorCode};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::NodeId;
 
 use super::convert;
@@ -22,7 +21,8 @@ const DESCRIBED_MAX: usize = 2_000;
 pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Readers {
     let (listed, gap) = super::diagnosis::listed_groups(client, brokers, silent).await;
     let subscriptions = client.subscriptions(&listed).await;
-    let types = subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
+    let types: BTreeMap<_, _> =
+        subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
     let offsets = client.offsets_of_groups(&types).await;
     let mut readers = Readers { gap, ..Readers::default() };
     for (id, subscription) in &subscriptions {
@@ -50,7 +50,7 @@ pub async fn configs(client: &Client, topic: Arc<str>) -> EffectiveConfigs {
     };
     let configs = match client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await {
         Ok(mut entries) => {
-            entries.order_by_key(|entry| entry.source != ConfigSource::Topic);
+            entries.sort_by_key(|entry| entry.source != ConfigSource::Topic);
             Ok(entries.into_iter().map(config).collect())
         }
         Err(error) => Err(convert::gap(&error)),
@@ -67,7 +67,7 @@ pub async fn transactions(client: &Client, selected: Option<&str>) -> Known<Tran
         return Err(convert::gap(error));
     }
     let mut wanted: Vec<_> = listed.transactions.iter().collect();
-    wanted.order_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
+    wanted.sort_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
     wanted.truncate(DESCRIBED_MAX);
     let (described, undescribed) = client.describe_listed_transactions(&wanted).await;
     let hidden = client.hidden(Listing::TransactionalIds).await;

@@ -47,7 +47,6 @@ pub use reader::RecordingReader;
 pub use recorder::Recorder;
 pub use stored::RecordingError;
 
-use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_with::As;
@@ -260,7 +259,7 @@ fn all_topics(known: &[TopicEntry], changed: Topics) -> Topics {
     let others: BTreeSet<Arc<str>> = others.cloned().collect();
     let mut topics: Vec<_> = known.filter(|topic| !others.contains(&topic.name)).cloned().collect();
     topics.extend(changed.topics);
-    topics.order_by(|a, b| a.name.cmp(&b.name));
+    topics.sort_by(|a, b| a.name.cmp(&b.name));
     Topics { is_complete: true, topics, gone: Vec::new() }
 }
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
-use kr_collections::OrderBy as _;
 use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
@@ -174,7 +173,7 @@ impl ClusterState {
 
     pub(super) fn observe_group_list(&mut self, mut seen: ObservedValue<(Vec<Group>, Vec<UnknownReason>)>) {
         self.derived.groups = Arc::default();
-        seen.value.0.order_by(|a, b| a.id.cmp(&b.id));
+        seen.value.0.sort_by(|a, b| a.id.cmp(&b.id));
         for group in &seen.value.0 {
             group.state.iter().for_each(|state| self.end_stuck_rebalance(&group.id, state));
         }

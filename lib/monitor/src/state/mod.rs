@@ -25,7 +25,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
@@ -262,7 +261,7 @@ impl ClusterState {
     }
 
     fn observe_cluster(&mut self, mut seen: ObservedValue<Cluster>) {
-        seen.value.brokers.order_by_key(|broker| broker.id);
+        seen.value.brokers.sort_by_key(|broker| broker.id);
         self.failures.retain(|_, failure| !failure.is_total);
         let was_capped = self.caps_min_isr();
         self.cluster = Some(seen);
@@ -300,7 +299,7 @@ impl ClusterState {
             let are_same = topics.len() == self.topics.len() && self.topics.iter().zip(&topics).all(is_same);
             if !are_same {
                 self.is_counted = false;
-                topics.order_by(|a, b| a.name.cmp(&b.name));
+                topics.sort_by(|a, b| a.name.cmp(&b.name));
             }
             self.topics = topics.into_iter().map(entry).collect::<Vec<_>>().into();
             self.topics_as_of = Some(as_of);

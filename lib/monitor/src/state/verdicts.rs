@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::ClusterState;
@@ -133,7 +132,7 @@ impl ClusterState {
     /// Updates reassignments. Topics whose reassignments started, changed or ended are counted again.
     pub(super) fn observe_moving(&mut self, mut seen: ObservedValue<Known<Vec<OngoingReassignment>>>) {
         if let Ok(moving) = &mut seen.value {
-            moving.order_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
+            moving.sort_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         }
         let before = self.moving.replace(seen);
         let before = before.and_then(|seen| seen.value.ok()).unwrap_or_default();

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigTarget};
-use kr_collections::OrderBy as _;
 
 use crate::config::edit;
 use crate::config::key_change::KeyChange;
@@ -61,7 +60,7 @@ pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, 
         false => (change.stage(), false, change.stage()),
     };
     let mut placed: Vec<_> = changes.iter().map(|change| (place(change), change)).collect();
-    placed.order_by_key(|(place, _)| *place);
+    placed.sort_by_key(|(place, _)| *place);
     let mut batches = Vec::new();
     for group in placed.chunk_by(|a, b| a.0 == b.0) {
         let (_, follows_moves, stage) = group[0].0;

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_collections::CollectMap as _;
 use kr_kafka::quota::QuotaValues;
 use serde::{Deserialize, Serialize};
 
@@ -146,7 +145,7 @@ async fn topic_ids(client: &Client, changes: &[Change]) -> Result<BTreeMap<Strin
     let wanted = touched(changes).topics.unwrap_or_default();
     let names: Vec<&str> = wanted.keys().map(String::as_str).collect();
     let topics = if names.is_empty() { BTreeMap::new() } else { existing_topics(client, &names).await? };
-    Ok(topics.into_iter().filter_map(|(name, topic)| Some((name, topic.id?.to_string()))).collect_map())
+    Ok(topics.into_iter().filter_map(|(name, topic)| Some((name, topic.id?.to_string()))).collect())
 }
 
 /// Returns a manifest that lists the objects of the changes, so that exactly these are read.

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
-use kr_collections::CollectMap as _;
 use kr_text::causes::with_causes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
@@ -119,7 +118,7 @@ pub async fn versions(
             (id, answer)
         });
     }
-    asked.join_all().await.into_iter().collect_map()
+    asked.join_all().await.into_iter().collect()
 }
 
 /// Formats a timeout with a precision of a tenth of a second.

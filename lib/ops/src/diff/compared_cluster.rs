@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
 use kr_client::{Client, Error, ErrorCode, Route};
-use kr_collections::CollectMap as _;
 
 use crate::config::entity::{name_of, own_source};
 use crate::report::{Failure, hidden_failure, successes};
@@ -114,7 +113,7 @@ async fn topics(client: &Client, include_internal: bool) -> Result<SectionConten
         (topic.name, ObjectValues::from(facts))
     };
     Ok(SectionContent {
-        objects: topics.into_iter().map(object).collect_map(),
+        objects: topics.into_iter().map(object).collect(),
         gaps: hidden(client, Listing::Topics).await,
     })
 }
@@ -135,7 +134,7 @@ async fn configs(client: &Client, include_internal: bool) -> Result<SectionConte
         let fact = |config: ConfigEntry| {
             (config.name, ObjectValue { value: config.value, is_set: config.source == own })
         };
-        objects.insert(name_of(&target), configs.into_iter().filter(is_compared).map(fact).collect_map());
+        objects.insert(name_of(&target), configs.into_iter().filter(is_compared).map(fact).collect());
     }
     Ok(SectionContent { objects, gaps })
 }
@@ -154,12 +153,9 @@ async fn acls(client: &Client) -> Result<Objects, Error> {
 async fn quotas(client: &Client) -> Result<Objects, Error> {
     let quotas = client.list_quotas().await?;
     let object = |(entity, values): (kr_client::admin::QuotaEntity, BTreeMap<String, f64>)| {
-        (
-            entity.to_string(),
-            values.into_iter().map(|(key, value)| (key, ObjectValue::set(value))).collect_map(),
-        )
+        (entity.to_string(), values.into_iter().map(|(key, value)| (key, ObjectValue::set(value))).collect())
     };
-    Ok(quotas.into_iter().map(object).collect_map())
+    Ok(quotas.into_iter().map(object).collect())
 }
 
 async fn users(client: &Client) -> Result<Objects, Error> {
@@ -169,7 +165,7 @@ async fn users(client: &Client) -> Result<Objects, Error> {
         let fact = credentials.map(|credential| {
             (credential.mechanism.name().to_owned(), ObjectValue::set(credential.iterations))
         });
-        objects.insert(name, fact.collect_map());
+        objects.insert(name, fact.collect());
     }
     Ok(objects)
 }
@@ -180,9 +176,9 @@ async fn groups(client: &Client) -> Result<SectionContent, Error> {
     gaps.extend(failed.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error)));
     let object = |group: kr_client::admin::GroupListing| {
         let kind = group.group_type.map(|kind| ("type".to_owned(), ObjectValue::set(kind)));
-        (group.id, kind.into_iter().collect_map())
+        (group.id, kind.into_iter().collect())
     };
-    Ok(SectionContent { objects: groups.into_iter().map(object).collect_map(), gaps })
+    Ok(SectionContent { objects: groups.into_iter().map(object).collect(), gaps })
 }
 
 async fn features(client: &Client) -> Result<Objects, Error> {
@@ -191,7 +187,7 @@ async fn features(client: &Client) -> Result<Objects, Error> {
         let level = ("level".to_owned(), ObjectValue::set(feature.finalized?));
         Some((feature.name.clone(), ObjectValues::from([level])))
     };
-    Ok(versions.features.iter().filter_map(object).collect_map())
+    Ok(versions.features.iter().filter_map(object).collect())
 }
 
 /// Part of a cluster to compare.

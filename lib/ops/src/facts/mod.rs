@@ -10,7 +10,6 @@ use jiff::Timestamp;
 use kr_client::admin::{ConfigTarget, Listing, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorClass, Route};
-use kr_collections::CollectMap as _;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::collect::{self, GroupSurvey, NodeRequest};
@@ -265,5 +264,5 @@ pub(crate) async fn eligible_replicas(
         return BTreeMap::new();
     }
     let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
-    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map()
+    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect()
 }

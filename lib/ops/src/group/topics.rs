@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::PartitionId;
 
 use crate::error::OpsError;
@@ -64,7 +63,7 @@ pub async fn resolve(
         successes(client.describe_topics(&names).await?, &mut failures)
             .into_iter()
             .map(|(name, topic)| (name, topic.partitions.iter().map(|partition| partition.id).collect()))
-            .collect_map();
+            .collect();
     let mut partitions = BTreeSet::new();
     for choice in choices {
         let Some(existing) = known.get(&choice.topic) else { continue };

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{Election, TopicPartition};
 use kr_client::cluster_view::Partition;
 use kr_client::{Client, ErrorCode};
-use kr_collections::CollectMap as _;
 
 use crate::report::Failure;
 
@@ -58,14 +57,14 @@ pub async fn leaders(
     let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
     names.dedup();
     let topics: BTreeMap<_, _> =
-        client.describe_topics(&names).await.unwrap_or_default().into_iter().collect_map();
+        client.describe_topics(&names).await.unwrap_or_default().into_iter().collect();
     let leader = |topic_partition: &TopicPartition| {
         let partition =
             topics.get(&*topic_partition.topic)?.as_ref().ok()?.partition(topic_partition.partition)?;
         let leader = partition.leader.map(|node| node.0);
         Some((topic_partition.to_string(), leader))
     };
-    partitions.iter().filter_map(leader).collect_map()
+    partitions.iter().filter_map(leader).collect()
 }
 
 #[cfg(test)]

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_health::partition::ReplicaRow;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
@@ -21,12 +20,12 @@ pub async fn replicas(
     partitions: &[TopicPartition],
     silent: &BTreeSet<NodeId>,
 ) -> Replicas {
-    let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
+    let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
     let partition = |topic_partition: &TopicPartition| {
         known.get(&*topic_partition.topic).and_then(|topic| topic.partition(topic_partition.partition))
     };
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
-        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect_map(),
+        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect(),
         Err(_) => BTreeMap::new(),
     };
     let listed = client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>();
@@ -58,7 +57,7 @@ pub async fn replicas(
         }
         Some((topic_partition.clone(), rows))
     };
-    partitions.iter().filter_map(seen).collect_map()
+    partitions.iter().filter_map(seen).collect()
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_health::collect::config_values;
 
 use crate::error::OpsError;
@@ -17,7 +16,7 @@ pub async fn predict_failures(
     const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];
     let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
     names.dedup();
-    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect_map();
+    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
     let is_orphan = |(name, moving): &(&TopicPartition, &Reassignment)| {
         let partition =
             topics.get(&*name.topic).and_then(|topic| topic.as_ref().ok()?.partition(name.partition));

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Client;
 use kr_client::admin::{Election, Reassignments, TopicPartition};
 use kr_client::cluster_view::Topic;
-use kr_collections::OrderBy as _;
 use kr_health::partition::most_complete;
 use kr_wire::ids::NodeId;
 
@@ -73,7 +72,7 @@ pub fn demote(
         };
         *led.entry(next).or_default() += usize::from(at.leader != Some(next));
         let mut to = at.replicas.clone();
-        to.order_by_key(|id| (*id != next, brokers.contains(id)));
+        to.sort_by_key(|id| (*id != next, brokers.contains(id)));
         report
             .items
             .push((Move { partition: name, from: at.replicas.clone(), to, bytes: Some(0) }, at.leader));

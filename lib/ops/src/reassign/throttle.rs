@@ -13,7 +13,6 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget, list_items};
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, ErrorClass};
-use kr_collections::CollectMap as _;
 use kr_health::collect::config_values;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -63,10 +62,10 @@ pub fn limits(moves: &[Move], rate: u64) -> Limits {
         followers.extend(change.adding().map(entry));
         brokers.extend(change.from.iter().copied().chain(change.adding()));
     }
-    let topics =
-        topics.into_iter().map(|(topic, lists)| (topic, lists.map(|list| list.join(",")))).collect_map();
+    let topics: BTreeMap<_, _> =
+        topics.into_iter().map(|(topic, lists)| (topic, lists.map(|list| list.join(",")))).collect();
     let brokers = brokers.into_iter().map(|broker| (broker, RATES.map(|key| (key, rate)).into()));
-    Limits { brokers: brokers.collect_map(), topics }
+    Limits { brokers: brokers.collect(), topics }
 }
 
 /// Adds `ours` to a list of replicas. `*` already includes them.
@@ -120,7 +119,8 @@ pub async fn set(
     let mut described = describe(client, targets.collect()).await.into_iter();
     let mut resources = Vec::new();
     for ((broker, rates), (target, entries)) in brokers().zip(described.by_ref()) {
-        let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect_map();
+        let after: BTreeMap<_, _> =
+            rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
         match entries {
             Ok(entries) => {
                 resources.push(resource(&target, overrides(&target, &entries, rates.keys().copied()), after))
@@ -135,7 +135,7 @@ pub async fn set(
             let list = add_to_list(before.get(*key).and_then(Option::as_deref), ours);
             ((*key).to_owned(), Some(list))
         });
-        let after = after.collect_map();
+        let after: BTreeMap<_, _> = after.collect();
         resources.push(resource(&target, before, after));
     }
     let (stored, shared) =
@@ -201,7 +201,7 @@ pub async fn renew(client: &Client, resources: &[ConfigsBefore], observer: &mut 
 }
 
 fn by_target(resources: Vec<ConfigsBefore>) -> BTreeMap<ConfigTarget, ConfigsBefore> {
-    resources.into_iter().map(|resource| (target(&resource), resource)).collect_map()
+    resources.into_iter().map(|resource| (target(&resource), resource)).collect()
 }
 
 /// Uses the original values stored by an interrupted run, if the current value is the throttle that it set.
@@ -328,7 +328,7 @@ fn overrides<'a>(
         let entry = entries.iter().find(|entry| entry.name == key && entry.source == own_source(target));
         (key.to_owned(), entry.and_then(|entry| entry.value.clone()))
     };
-    keys.into_iter().map(value).collect_map()
+    keys.into_iter().map(value).collect()
 }
 
 fn resource(

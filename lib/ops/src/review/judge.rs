@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_collections::OrderBy as _;
 use kr_health::checks::{self, Finding};
 use kr_health::{Cause, CauseKind, Facts, Severity, diagnose};
 use kr_text::count::counted;
@@ -128,7 +127,7 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<&'s
         checks::run(before, &all).into_iter().map(|old| (old.check.id, old.symptom.subject)).collect();
     let (mut findings, mut seen, mut by_check) =
         (checks::run(after, &all), BTreeSet::new(), BTreeMap::<_, Vec<_>>::new());
-    findings.order_by_key(|finding| finding.symptom.subject.starts_with("topic __"));
+    findings.sort_by_key(|finding| finding.symptom.subject.starts_with("topic __"));
     for finding in findings {
         let (id, subject) = (finding.check.id, &finding.symptom.subject);
         let existed =

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use kr_client::admin::{ConfigTarget, Election, NewTopic, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_health::Facts;
 use kr_health::nodes::{Setting, Settings};
 use kr_kafka::configs::normal_form;
@@ -210,7 +209,7 @@ pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
         let mut racks = BTreeSet::new();
         let mut brokers: Vec<_> =
             facts.in_service().map(|broker| (!racks.insert(&broker.rack), broker.id)).collect();
-        brokers.order_by_key(|broker| *broker);
+        brokers.sort_by_key(|broker| *broker);
         let Some(chosen) = factor.and_then(|factor| brokers.get(..usize::try_from(factor).ok()?)) else {
             return;
         };
@@ -222,7 +221,7 @@ pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
         .configs
         .iter()
         .map(|(key, value)| (key.clone(), Setting { value: normal_form(key, value), is_own: true }));
-    facts.topic_configs.insert(new.name.clone(), inherited.into_iter().chain(own).collect_map());
+    facts.topic_configs.insert(new.name.clone(), inherited.into_iter().chain(own).collect());
     facts.topics.insert(
         index,
         Topic { name: new.name.clone(), id: None, is_internal: false, partitions: Vec::new() },

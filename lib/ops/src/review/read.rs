@@ -12,8 +12,6 @@ use kr_client::admin::{
 use kr_client::cluster_view::Topic;
 use kr_client::connection::{CertificateView, distinguished_name, identity};
 use kr_client::{Client, Error};
-use kr_collections::CollectMap as _;
-use kr_collections::OrderBy as _;
 use kr_health::collect::{self, config_values};
 use kr_health::nodes::Settings;
 use kr_health::{Data, Facts};
@@ -156,7 +154,7 @@ pub(super) async fn partitions(
         (described, topic_configs) = tokio::join!(client.describe_topics(&names), configs_of(names.clone()));
         topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
-    topics.order_by(|one, other| one.name.cmp(&other.name));
+    topics.sort_by(|one, other| one.name.cmp(&other.name));
     let (reassignments, caps_min_isr) = tokio::join!(client.reassignments_of(&topics), caps_min_isr(client));
     let view = client.view();
     let brokers = view.brokers().map(|it| ClusterNode {
@@ -197,10 +195,8 @@ async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) ->
 async fn read_broker_configs(client: &Client, facts: &mut Facts) {
     let brokers: Vec<_> = facts.in_service().map(|broker| ConfigTarget::Broker(broker.id)).collect();
     let (configs, _) = optional(client, collect::configs(client, &brokers, None)).await;
-    facts.nodes.configs = configs
-        .into_iter()
-        .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
-        .collect_map();
+    facts.nodes.configs =
+        configs.into_iter().filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings))).collect();
 }
 
 /// Reads the defaults that new topics depend on.
@@ -232,7 +228,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
             }
             _ => None,
         })
-        .collect_map();
+        .collect();
     if limits.is_empty() {
         return BTreeMap::new();
     }
@@ -250,7 +246,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
         Some((first_kept - *ends.starts.get(&name)?).max(0))
     };
     let count = |topic: &Topic| measure::all_partitions([topic]).into_iter().map(older).sum::<Option<i64>>();
-    topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect_map()
+    topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect()
 }
 
 /// Reads the ACLs and the rights of this user, if the changes can take access away.

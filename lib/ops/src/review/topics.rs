@@ -6,7 +6,6 @@ use jiff::Timestamp;
 use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
-use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 
 use super::predict;
@@ -102,7 +101,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
 
 pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let of_partition: BTreeMap<&TopicPartition, &Trim> =
-        trims.iter().map(|trim| (&trim.partition, trim)).collect_map();
+        trims.iter().map(|trim| (&trim.partition, trim)).collect();
     let unread = |reader: &Reader| {
         let unread = reader.consumed.iter().filter_map(|(partition, committed)| {
             let trim = of_partition.get(partition)?;

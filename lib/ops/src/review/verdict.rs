@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::safety::Operation;
-use kr_collections::OrderBy as _;
 use kr_health::Facts;
 use kr_text::count::counted;
 use serde::Serialize;
@@ -215,7 +214,7 @@ impl Review {
 
     /// Adds warnings about partitions, with one line for each topic, and Kafka's own topics last.
     pub(super) fn warn_by_topic(&mut self, mut warnings: Vec<(TopicPartition, Warning)>) {
-        warnings.order_by_key(|(name, _)| (name.topic.starts_with("__"), name.clone()));
+        warnings.sort_by_key(|(name, _)| (name.topic.starts_with("__"), name.clone()));
         self.warn(warnings.chunk_by(|one, other| one.0.topic == other.0.topic).map(|all| {
             let mut first = Warning {
                 keys: all.iter().flat_map(|(_, warning)| warning.keys.clone()).collect(),

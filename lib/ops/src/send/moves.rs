@@ -7,7 +7,6 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_health::Replication;
 use kr_health::collect;
 use kr_text::count::counted;
@@ -129,7 +128,7 @@ impl PlanExecution<'_> {
                 .iter()
                 .filter(|change| change.from != change.to && (!is_cancellation || is_obstructed(change)))
                 .map(|change| (change.partition.clone(), (!is_cancellation).then(|| change.to.clone())))
-                .collect_map();
+                .collect();
             if !request.is_empty() {
                 let mut results = self.client.alter_reassignments(&request).await?;
                 // The earlier move has ended in the meantime.
@@ -196,10 +195,8 @@ impl PlanExecution<'_> {
         wave: &[&Move],
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> = wave
-            .iter()
-            .filter_map(|change| self.step.requested.get_key_value(&change.partition))
-            .collect_map();
+        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> =
+            wave.iter().filter_map(|change| self.step.requested.get_key_value(&change.partition)).collect();
         let brokers: BTreeSet<NodeId> =
             sent.values().flat_map(|wanted| wanted.directories.keys().copied()).collect();
         if brokers.is_empty() {
@@ -281,7 +278,7 @@ impl PlanExecution<'_> {
         names.dedup();
         let deadline = Instant::now() + SHOWN_WITHIN;
         loop {
-            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect_map();
+            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect();
             let replicas = |change: &&Move| {
                 let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
                 Some(topic.partition(change.partition.partition)?.replicas.clone())

@@ -7,7 +7,6 @@ use kr_client::admin::{
     Acl, CommittedOffset, ConfigTarget, Election, GroupType, QuotaEntity, TopicPartition,
 };
 use kr_client::undo::{AclEntry, ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
-use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 
 use super::{Sent, Target};
@@ -43,13 +42,14 @@ pub fn of(
         Change::CreateTopics(topics) => {
             let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
             let names = topics.iter().map(|topic| topic.name.clone()).filter(has_topic);
-            UndoData::DeleteTopics { topics: names.map(|name| (name.clone(), id(&name))).collect_map() }
+            UndoData::DeleteTopics { topics: names.map(|name| (name.clone(), id(&name))).collect() }
         }
         Change::DeleteTopics(_) => UndoData::CreateTopics {
             topics: deleted.iter().filter(|topic| has_topic(&topic.name)).cloned().collect(),
         },
         Change::AddPartitions(increases) => {
-            let partitions = increases.iter().map(|more| (more.topic.clone(), more.before)).collect_map();
+            let partitions: BTreeMap<_, _> =
+                increases.iter().map(|more| (more.topic.clone(), more.before)).collect();
             UndoData::Irreversible { partitions, secrets: Vec::new() }
         }
         Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),

@@ -4,7 +4,6 @@ use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::TopicBefore;
-use kr_collections::CollectMap as _;
 
 /// Returns the definitions of topics for `kr undo`, which cannot restore records.
 pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<Vec<TopicBefore>> {
@@ -18,7 +17,7 @@ pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<Vec<TopicB
         before.push(TopicBefore {
             name: topic.name.clone(),
             replicas: replicas.collect(),
-            configs: own.filter_map(|config| Some((config.name, config.value?))).collect_map(),
+            configs: own.filter_map(|config| Some((config.name, config.value?))).collect(),
         });
     }
     Some(before)

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, Route};
-use kr_collections::CollectMap as _;
 use kr_health::MinIsr;
 use kr_health::collect::config_values;
 use kr_wire::fetch::IsolationLevel;
@@ -159,7 +158,7 @@ pub async fn min_isr_by_name<'a>(
     let known = |(name, values): (String, BTreeMap<String, String>)| {
         Some((name, MinIsr { configured: values.get(MIN_ISR[0])?.parse().ok()?, is_capped }))
     };
-    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect_map()
+    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect()
 }
 
 /// Returns true if the brokers never require more in-sync replicas than a partition has.

@@ -9,7 +9,6 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{ActiveProducer, Listing, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
-use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::local_time::show_age;
 use kr_text::size::human_bytes;
@@ -131,7 +130,7 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
         };
         (topic.name.clone(), usage)
     };
-    topics.iter().map(usage).collect_map()
+    topics.iter().map(usage).collect()
 }
 
 /// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from

@@ -1,11 +1,12 @@
 //! Describes an undo as the steps of an [`Intent`], so that it gets the review of all changes.
 
+use std::collections::BTreeMap;
+
 use kr_client::Client;
 use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, Election, GroupType, NewOffset};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
-use kr_collections::CollectMap as _;
 use kr_kafka::scram::ScramMechanism;
 use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{LeaderEpoch, Offset};
@@ -144,7 +145,7 @@ async fn moves_back(
     observer: &mut dyn Observer,
 ) -> Result<Vec<Change>, OpsError> {
     let previous = |partition: &ReplicasBefore| (name(partition), nodes(&partition.before).into());
-    let wanted = partitions.iter().map(previous).collect_map();
+    let wanted: BTreeMap<_, _> = partitions.iter().map(previous).collect();
     let plan_cluster = describe_cluster(client, observer).await?;
     requested::check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;

@@ -3,11 +3,10 @@
 //! The journal has each part before it is sent. So a part may not have been made, or may already be undone by an earlier
 //! attempt. Values that are as they were before the change are no conflict.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::undo::UndoData;
-use kr_collections::CollectMap as _;
 
 use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
@@ -67,7 +66,7 @@ pub fn values(parts: &[(UndoData, UndoPlan)]) -> Vec<RestoredValue> {
 
 /// Returns the values that were restored, and names the failures like them.
 pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<RestoredValue> {
-    let groups = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect_map();
+    let groups: BTreeMap<_, _> = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect();
     for (target, failure) in &mut sent.failures {
         match target {
             Target::Topic(name) => failure.target = format!("topic \"{name}\""),

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::Range;
 use std::sync::Arc;
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::display::FoundRecord;
@@ -233,14 +232,14 @@ impl Page {
         let mut records: Vec<_> =
             self.partitions.values().flat_map(|scan| scan.matches.values()).cloned().collect();
         if self.partitions.len() > 1 {
-            records.order_by_key(|record| record.timestamp_ms);
+            records.sort_by_key(|record| record.timestamp_ms);
         }
         records
     }
 
     /// Returns the offsets of each partition whose matches are all on the page.
     pub fn covered(&self) -> BTreeMap<PartitionId, Range<Offset>> {
-        self.partitions.iter().map(|(id, scan)| (*id, scan.covered())).collect_map()
+        self.partitions.iter().map(|(id, scan)| (*id, scan.covered())).collect()
     }
 
     /// Returns true if the logs have offsets before the page.

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::OrderBy as _;
 use serde_json::{Map, Value};
 
 use crate::error::SchemaError;
@@ -302,7 +301,7 @@ impl Writer<'_> {
         };
         let mut kept: Vec<_> = json.iter().filter(|(key, value)| is_kept(key, value)).collect();
         if self.form == Form::Normalized {
-            kept.order_by_key(|(key, _)| *key);
+            kept.sort_by_key(|(key, _)| *key);
         }
         out.extend(kept.into_iter().map(|(key, value)| (key.clone(), value.clone())));
     }

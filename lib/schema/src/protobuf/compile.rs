@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use kr_collections::OrderBy as _;
 use prost::Message as _;
 use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
@@ -94,7 +93,7 @@ fn move_map_entries_last(message: &mut DescriptorProto) {
     // An entry that the text spells out has an uninterpreted option at this point, and so it keeps its place.
     message
         .nested_type
-        .order_by_key(|nested| nested.options.as_ref().is_some_and(|options| options.map_entry()));
+        .sort_by_key(|nested| nested.options.as_ref().is_some_and(|options| options.map_entry()));
     message.nested_type.iter_mut().for_each(move_map_entries_last);
 }
 

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::OrderBy as _;
 use prost_reflect::{
     DescriptorPool, EnumDescriptor, ExtensionDescriptor, FieldDescriptor, Kind, MessageDescriptor,
 };
@@ -253,7 +252,7 @@ impl LayoutBuilder {
     fn message(&mut self, message: &MessageDescriptor) -> MessageLayout {
         let mut fields: Vec<_> = message.fields().map(|field| self.field(&field)).collect();
         fields.extend(message.extensions().map(|extension| self.extension(&extension)));
-        fields.order_by_key(|field| field.number);
+        fields.sort_by_key(|field| field.number);
         let mut positions = BTreeMap::new();
         // The name in the schema wins over the JSON name of another field.
         for style in [1, 0] {

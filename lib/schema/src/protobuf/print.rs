@@ -4,7 +4,6 @@
 
 use std::ops::Range;
 
-use kr_collections::OrderBy as _;
 use prost_reflect::{
     Cardinality, DynamicMessage, EnumDescriptor, ExtensionDescriptor, FieldDescriptor, FileDescriptor, Kind,
     MessageDescriptor, OneofDescriptor, ServiceDescriptor, Syntax,
@@ -66,14 +65,14 @@ impl Printer {
     fn arranged<T, K: Ord>(&self, items: impl Iterator<Item = T>, key: impl FnMut(&T) -> K) -> Vec<T> {
         let mut items: Vec<T> = items.collect();
         if self.order == Order::Sorted {
-            items.order_by_key(key);
+            items.sort_by_key(key);
         }
         items
     }
 
     fn fields(&self, fields: impl Iterator<Item = FieldDescriptor>) -> Vec<String> {
         let mut fields: Vec<_> = fields.collect();
-        fields.order_by_key(|field| field.path().last().copied());
+        fields.sort_by_key(|field| field.path().last().copied());
         self.arranged(fields.into_iter(), FieldDescriptor::number)
             .iter()
             .map(|field| self.field(field))
@@ -189,7 +188,7 @@ impl Printer {
             enumeration.reserved_ranges().map(|range| (i64::from(*range.start()), i64::from(*range.end())));
         // The order has a meaning: the first value is the default, and the first of two aliases is printed.
         let mut values: Vec<_> = enumeration.values().collect();
-        values.order_by_key(|value| value.path().last().copied());
+        values.sort_by_key(|value| value.path().last().copied());
         let values = values.iter().map(|value| {
             format!(
                 "{} = {}{};\n",

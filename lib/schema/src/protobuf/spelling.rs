@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use kr_collections::OrderBy as _;
 use prost_reflect::text_format::FormatOptions;
 use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, Value};
 
@@ -156,7 +155,7 @@ fn aggregate(message: &DynamicMessage) -> String {
                 let (key_kind, value_kind) =
                     (entry.map_entry_key_field().kind(), entry.map_entry_value_field().kind());
                 let mut entries: Vec<_> = map.iter().collect();
-                entries.order_by_key(|(key, _)| *key);
+                entries.sort_by_key(|(key, _)| *key);
                 parts.extend(entries.into_iter().map(|(key, value)| {
                     let (key, value) = (literal(&key_kind, &key.clone().into()), literal(&value_kind, value));
                     format!("{name}: {{ key: {key}, value: {value} }}")

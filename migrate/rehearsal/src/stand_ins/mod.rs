@@ -21,7 +21,6 @@ mod zookeeper;
 use std::collections::BTreeMap;
 
 use kr_client::options::Secret;
-use kr_collections::CollectMap as _;
 use kr_kafka::properties::{Properties, has_placeholder};
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::config::{ConfigOptions, Files, Voter, files};
@@ -88,7 +87,7 @@ impl StandIns {
     pub(crate) fn of_new_cluster(brokers: &[i32], layout: &mut Layout) -> Result<Self, Error> {
         let registration = || Ok(BrokerNode { version: 5, endpoints: Vec::new(), rack: None });
         let model = Model {
-            brokers: brokers.iter().map(|id| (id.to_string(), registration())).collect_map(),
+            brokers: brokers.iter().map(|id| (id.to_string(), registration())).collect(),
             ..Model::default()
         };
         let tree = Tree::default();
@@ -111,7 +110,7 @@ impl StandIns {
         let Roster { mut nodes, dead, controllers } =
             Roster::of(original.model, original.files, original.voters, &mut replacements)?;
         let secrets: BTreeMap<i32, EncoderSecrets> =
-            nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, &password))).collect_map();
+            nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, &password))).collect();
         let (stored, mut without_file) = read_dynamic_configs(original, &mut nodes, &secrets);
         let principals = rights::principals(&nodes, original.files);
         for node in &mut nodes {

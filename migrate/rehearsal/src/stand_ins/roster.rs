@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::Voter;
 use kr_migrate::config::effective::broker_id;
@@ -127,7 +126,7 @@ fn controller_ids(voters: &[Voter], planned: &FilesById<'_>, taken: &BTreeSet<i3
 /// Returns the settings of a file with its placeholders resolved. Comments are left out: they can contain addresses.
 fn layer(file: &Properties) -> Layer {
     let values = file.entries().filter_map(|(key, _)| Some((key.to_owned(), file.get(key)?.to_owned())));
-    Layer { source: file.name.clone(), values: values.collect_map(), ..Layer::default() }
+    Layer { source: file.name.clone(), values: values.collect(), ..Layer::default() }
 }
 
 fn minimal_settings(brokers: usize) -> Config {
@@ -142,5 +141,5 @@ fn minimal_settings(brokers: usize) -> Config {
         ("transaction.state.log.replication.factor", &replicas),
         ("log.cleaner.enable", "false"),
     ];
-    settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect_map()
+    settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }

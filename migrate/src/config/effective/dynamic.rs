@@ -1,7 +1,6 @@
 //! Dynamic configs of a node as Kafka reads them: decrypted, and without the settings that it ignores.
 
 use kr_client::options::Secret;
-use kr_collections::CollectMap as _;
 use kr_kafka::configs::Update;
 use kr_kafka::properties::{Properties, has_placeholder, keys};
 
@@ -32,7 +31,7 @@ impl DynamicConfig {
             let entries = model.configs.brokers.get(name).into_iter().flatten().flatten();
             let used =
                 entries.filter(|(key, value)| ignored_reason(key, value, name == DEFAULT_ENTITY).is_none());
-            used.map(|(key, value)| (key.clone(), decrypted(key, value, secrets))).collect_map()
+            used.map(|(key, value)| (key.clone(), decrypted(key, value, secrets))).collect()
         };
         Self { defaults: read(DEFAULT_ENTITY), own: id.map(|id| read(&id.to_string())).unwrap_or_default() }
     }

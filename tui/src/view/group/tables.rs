@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use kr_client::admin::{TopicPartition, TotalLag};
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_health::{Since, is_rebalancing};
 use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
@@ -141,7 +140,7 @@ impl<'a> GroupTables<'a> {
     fn member_rows(&self, rows: Range<usize>) -> DataTable {
         let (theme, group_epoch) = (self.theme, self.track.latest.value.epoch);
         let mut order: Vec<(usize, &GroupMember)> = self.members().iter().enumerate().collect();
-        order.order_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
+        order.sort_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
         let mut lags: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
         for partition in self.partitions.iter() {
             partition
@@ -196,7 +195,7 @@ fn offset_of<'a>(track: &'a GroupTrack, partition: &TopicPartition) -> Option<&'
 fn unreported(track: &GroupTrack) -> Vec<PartitionReport> {
     let detail = &track.latest.value;
     let mut owners: BTreeMap<&TopicPartition, Vec<ReportedOwner>> =
-        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect_map();
+        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect();
     for (member, assigned) in detail.members.iter().map(|member| &member.assigned).enumerate() {
         let owner = ReportedOwner { member, since: Since::default(), is_former: false };
         assigned.iter().for_each(|partition| owners.entry(partition).or_default().push(owner));

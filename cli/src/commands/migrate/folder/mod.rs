@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
-use kr_collections::CollectMap as _;
 use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::Stage;
@@ -93,7 +92,7 @@ impl OpenFolder {
             let source = self.sources.iter().find(|source| broker_id(source, model) == file.node_id());
             (file.name.clone(), source.map(|source| source.name.clone()))
         };
-        files.map(origin).collect_map()
+        files.map(origin).collect()
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_migrate::checks::Verdict;
 use kr_migrate::timeline;
 use kr_rehearsal::Isolation;
@@ -90,8 +89,8 @@ impl From<StepReport> for Step {
             harmless: log_errors
                 .iter()
                 .filter_map(|error| Some((error.message.clone(), error.harmless?)))
-                .collect_map(),
-            log_errors: log_errors.into_iter().map(|error| (error.message, error.count)).collect_map(),
+                .collect(),
+            log_errors: log_errors.into_iter().map(|error| (error.message, error.count)).collect(),
         }
     }
 }

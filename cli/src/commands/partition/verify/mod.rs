@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::CollectMap as _;
 use kr_health::collect::config_values;
 use kr_ops::cluster::unconfirmed::{self, UnconfirmedState};
 use kr_ops::topic::measure::{Ends, ReplicaBytes};
@@ -124,7 +123,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     warn_of(&wrong_brokers, context);
     let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
     let topics: BTreeMap<&str, &Topic> =
-        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
+        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
     let partition = |topic_partition: &TopicPartition| {
         topics.get(&*topic_partition.topic)?.partition(topic_partition.partition)
     };
@@ -201,7 +200,7 @@ fn left_out(rows: &[PartitionVerifyRow]) -> Vec<Failure> {
 async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String, String> {
     let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
     let configs = config_values(client, targets, &["cleanup.policy"]).await.into_iter();
-    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect_map()
+    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect()
 }
 
 /// Comparison of a partition.

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
-use kr_collections::CollectMap as _;
 use kr_ops::send::Target;
 use kr_ops::topic_creation::{self, require_numbers};
 
@@ -126,7 +125,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 /// Returns the topics described by the options, another topic or a file.
 async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
     refuse_conflicts(&args.configs)?;
-    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect_map();
+    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect();
     if let Some(file) = &args.from_file {
         if !args.names.is_empty() {
             return Err(CliError::usage("use either topic names or --file"));

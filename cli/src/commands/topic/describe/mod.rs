@@ -11,7 +11,6 @@ use kr_client::admin::{
     Reassignments, ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::CollectMap as _;
 use kr_ops::topic::measure::{self, Ends};
 
 use super::config::ConfigRow;
@@ -206,14 +205,14 @@ impl Facts {
                 _ => None,
             };
             let described = client.describe_all_configs(&targets, detail).await?;
-            facts.configs = Some(described.into_iter().filter_map(named).collect_map());
+            facts.configs = Some(described.into_iter().filter_map(named).collect());
         }
         if args.wants(Section::Groups) {
             facts.groups = Some(groups::rows(client, &names, failures).await?);
         }
         if args.wants(Section::Producers) {
             let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
-                topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect_map();
+                topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
             let partitions: BTreeSet<_> = partitions.into_iter().collect();
             for row in producer::rows(client, &partitions, None, failures).await {
                 by_topic.entry(row.topic.clone()).or_default().push(row);

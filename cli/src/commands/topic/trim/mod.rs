@@ -11,7 +11,6 @@ use jiff::Timestamp;
 use kr_client::admin::{ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
-use kr_collections::CollectMap as _;
 use kr_health::collect::config_values;
 use kr_ops::change::Trim;
 use kr_ops::topic::measure::{self, Ends};
@@ -165,7 +164,7 @@ async fn targets(
     topics.iter().try_for_each(refuse)?;
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
-    Ok(partitions.into_iter().map(|partition| (partition, target)).collect_map())
+    Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
 }
 
 /// Converts positions to offsets. Failures are added to the list.

@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use kr_collections::CollectMap as _;
 use kr_node::{Level, Source};
 use kr_server::{Clock, DiskDefect};
 use kr_wire::ids::NodeId;
@@ -219,8 +218,7 @@ impl Dispatcher {
         let ledger = &self.faults.ledger;
         handle.cut_off(ledger.cut_off(node).into_iter().flat_map(ports).collect());
         let delays = ledger.delays(node).into_iter();
-        handle.slow_down(
-            delays.flat_map(|(peer, delay)| ports(peer).map(move |port| (port, delay))).collect_map(),
-        );
+        handle
+            .slow_down(delays.flat_map(|(peer, delay)| ports(peer).map(move |port| (port, delay))).collect());
     }
 }

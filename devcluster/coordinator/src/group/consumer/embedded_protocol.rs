@@ -2,7 +2,6 @@
 //! `ConsumerProtocolSubscription`, `ConsumerProtocolAssignment`.
 
 use bytes::Bytes;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::PartitionId;
 use kr_wire::primitives::{Decoded, Reader, Writer};
 
@@ -87,7 +86,7 @@ pub(crate) fn by_id(topics: &[TopicPartitions], cluster: &ClusterMetadata) -> Pa
         let partitions = partitions.iter().copied().map(PartitionId).collect();
         Some((cluster.topic(name)?.id, partitions))
     };
-    topics.iter().filter_map(topic).collect_map()
+    topics.iter().filter_map(topic).collect()
 }
 
 fn read_partitions(reader: &mut Reader<'_>) -> Decoded<Vec<TopicPartitions>> {

@@ -13,7 +13,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 
@@ -130,7 +129,7 @@ fn filter(assignment: &Assignment, passes: impl Fn(TopicId, PartitionId) -> bool
             .iter()
             .filter(|(at, _)| passes(*topic, **at))
             .map(|(at, epoch)| (*at, *epoch))
-            .collect_map();
+            .collect();
         if !partitions.is_empty() {
             kept.insert(*topic, partitions);
         }

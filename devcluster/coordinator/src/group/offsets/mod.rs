@@ -8,7 +8,6 @@ pub(crate) mod fetch;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_wire::group_records::{GroupRecord, KeyValue, OffsetCommitKey, OffsetCommitValue};
 use kr_wire::ids::{PartitionId, ProducerId};
 
@@ -143,7 +142,7 @@ impl Offsets {
         producer: ProducerId,
         commits: Vec<(OffsetKey, Option<OffsetCommitValue>)>,
     ) {
-        self.staged_open.insert(append, (producer, commits.into_iter().collect_map()));
+        self.staged_open.insert(append, (producer, commits.into_iter().collect()));
     }
 
     /// Applies the staged changes of an append, or discards them if it failed.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{PartitionId, TopicId};
 
 use crate::group::consumer::Partitions;
@@ -62,7 +61,7 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     let quota = |index: usize| {
         (slots * (index + 1)).div_ceil(members.len()) - (slots * index).div_ceil(members.len())
     };
-    let mut free: BTreeMap<TopicPartition, usize> = partitions.iter().map(|at| (*at, readers)).collect_map();
+    let mut free: BTreeMap<TopicPartition, usize> = partitions.iter().map(|at| (*at, readers)).collect();
     let mut assigned: Vec<BTreeSet<TopicPartition>> = Vec::new();
     for (index, member) in members.iter().enumerate() {
         let previous = member.previous.iter().flat_map(|(topic, set)| set.iter().map(|at| (*topic, *at)));

@@ -1,6 +1,5 @@
 //! Records of a share group.
 
-use kr_collections::CollectMap as _;
 use kr_wire::group_records::{
     GroupKey, GroupRecord, MemberKey, ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue,
     TargetAssignmentMetadataValue, TopicPartitions,
@@ -91,7 +90,7 @@ fn restored_member(id: &str, value: &ShareGroupCurrentMemberAssignmentValue) -> 
     ShareMember {
         epoch: value.member_epoch,
         previous_epoch: value.previous_member_epoch,
-        assigned: value.assigned_partitions.iter().map(topic).collect_map(),
+        assigned: value.assigned_partitions.iter().map(topic).collect(),
         ..ShareMember::new(id.into())
     }
 }

@@ -9,7 +9,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::PartitionId;
 
 use super::tasks::{AssignedTasks, TaskId, Tasks};
@@ -48,7 +47,7 @@ pub(crate) fn assign(
         Quotas { active: Quota::new(active.len(), members.len()), total: Quota::new(total, members.len()) };
     balance.assign_active(active, &mut quotas);
     balance.assign_standby(stateful, standby_replicas, &mut quotas);
-    members.iter().zip(balance.assigned).map(|(member, tasks)| (member.id.clone(), tasks)).collect_map()
+    members.iter().zip(balance.assigned).map(|(member, tasks)| (member.id.clone(), tasks)).collect()
 }
 
 fn tasks(subtopology: &SubtopologyTasks) -> impl Iterator<Item = TaskId> + use<> {
@@ -141,7 +140,7 @@ impl Balance {
             members.sort();
             (task, members.into_iter().map(|(_, _, index)| index).collect())
         };
-        let previous_standby = with_state.into_iter().map(ranked).collect_map();
+        let previous_standby: BTreeMap<_, _> = with_state.into_iter().map(ranked).collect();
         let assigned = members.iter().map(|_| Tasks::default()).collect();
         Self { assigned, process_of, processes, previous_active, previous_standby }
     }
@@ -163,7 +162,7 @@ impl Balance {
     }
 
     fn assign_active(&mut self, mut tasks: Vec<TaskId>, quotas: &mut Quotas) {
-        tasks.order_by(|a, b| (a.partition, &a.subtopology).cmp(&(b.partition, &b.subtopology)));
+        tasks.sort_by(|a, b| (a.partition, &a.subtopology).cmp(&(b.partition, &b.subtopology)));
         let has_room =
             |balance: &Self, member: usize, quotas: &Quotas| balance.count(member) < quotas.active.per_member;
         tasks.retain(|task| {
@@ -187,7 +186,7 @@ impl Balance {
     }
 
     fn assign_standby(&mut self, mut tasks: Vec<TaskId>, replicas: usize, quotas: &mut Quotas) {
-        tasks.order_by(|a, b| (b.partition, &b.subtopology).cmp(&(a.partition, &a.subtopology)));
+        tasks.sort_by(|a, b| (b.partition, &b.subtopology).cmp(&(a.partition, &a.subtopology)));
         let mut rest = Vec::new();
         for task in tasks {
             let mut placed = 0;

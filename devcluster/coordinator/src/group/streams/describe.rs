@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::OrderBy as _;
 use kr_wire::group_records::{
     StreamsGroupTopologyValue, Subtopology as RecordedSubtopology, TopicInfo as RecordedTopic,
 };
@@ -50,7 +49,7 @@ impl StreamsGroup {
         };
         let topics = |topics: &[RecordedTopic]| {
             let mut topics: Vec<TopicInfo> = topics.iter().map(topic).collect();
-            topics.order_by(|a, b| a.name.cmp(&b.name));
+            topics.sort_by(|a, b| a.name.cmp(&b.name));
             topics
         };
         let subtopology = |subtopology: &RecordedSubtopology| {
@@ -62,7 +61,7 @@ impl StreamsGroup {
                 .with_state_changelog_topics(topics(&subtopology.state_changelog_topics))
         };
         let mut subtopologies: Vec<Subtopology> = topology.subtopologies.iter().map(subtopology).collect();
-        subtopologies.order_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
+        subtopologies.sort_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
         Topology::default().with_epoch(topology.epoch).with_subtopologies(Some(subtopologies))
     }
 

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::{ClientTag, GroupRecord, StreamsEndpoint};
 use kr_wire::message::StrBytes;
@@ -114,7 +113,7 @@ fn update(member: &mut StreamsMember, request: &StreamsGroupHeartbeatRequest, ca
             value: tag.value.to_string(),
         };
         metadata.client_tags = tags.iter().map(tag).collect();
-        metadata.client_tags.order_by(|a, b| a.key.cmp(&b.key));
+        metadata.client_tags.sort_by(|a, b| a.key.cmp(&b.key));
     }
     let endpoint = request.user_endpoint.as_ref();
     if endpoint.is_some() || request.member_epoch == JOIN {

@@ -8,7 +8,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::Producer;
 use kr_kafka::acl::AclOperation;
 use kr_metadata::image::Image;
@@ -44,7 +43,7 @@ pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: Prod
         // Without a transactional batch, there are no partitions to reject.
         _ => {
             let refused = partitions.into_keys().map(|key| (key, ErrorCode::INVALID_PRODUCER_ID_MAPPING));
-            append(view, replicas, ctx, &request, &refused.collect_map())
+            append(view, replicas, ctx, &request, &refused.collect())
         }
     }
 }

@@ -8,7 +8,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{
     AddPartitions, EndTransaction, Ending, Producer, TopicPartition, TxnRequest, TxnResponse,
 };
@@ -197,7 +196,7 @@ fn refuse_unknown(
         Some(_) => ErrorCode::OPERATION_NOT_ATTEMPTED,
         None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
     };
-    let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect_map();
+    let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect();
     let is_unknown = |code: &ErrorCode| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     codes.values().any(is_unknown).then_some(codes)
 }

@@ -7,7 +7,6 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{
     ClusterMetadata, GroupConfig, GroupOverrides, GroupRequest, GroupSettings, GroupShard,
     GroupTimeOverrides, HiddenTopics, StreamsOverrides, TopicMetadata,
@@ -118,8 +117,8 @@ pub(crate) fn read(image: &Image, applied: Offset, node: NodeId) -> ClusterMetad
         of(&node.to_string()).or_else(|| of("")).and_then(millis)
     };
     let settings = GroupSettings {
-        groups: groups.collect_map(),
-        streams: streams.collect_map(),
+        groups: groups.collect(),
+        streams: streams.collect(),
         assignment_interval: dynamic("group.consumer.assignment.interval.ms"),
         share_assignment_interval: dynamic("group.share.assignment.interval.ms"),
         streams_assignment_interval: dynamic("group.streams.assignment.interval.ms"),

@@ -1,9 +1,9 @@
 //! Group coordinators of a broker: requests to them, and the outputs that only they have. The driver of all coordinators
 //! is in `coordinators`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{
     AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupAction, GroupRequest, GroupShard, Output,
     Replayed, ShareStateResult,
@@ -179,7 +179,8 @@ impl GroupDriver<'_> {
         let mut has_received = false;
         while let Some((led, id, results)) = self.shares.next_group_results() {
             let code = |result: ShareStateResult| result.err().unwrap_or(ErrorCode::NONE);
-            let results = results.into_iter().map(|(at, result)| (at, code(result))).collect_map();
+            let results: BTreeMap<_, _> =
+                results.into_iter().map(|(at, result)| (at, code(result))).collect();
             self.change_shard_of(led, |shard| shard.share_state_answered(id, results, now));
             has_received = true;
         }
@@ -212,7 +213,7 @@ impl GroupDriver<'_> {
             .deleted
             .iter()
             .map(|topic| (topic.name.to_string(), topic.partitions.keys().copied().collect()))
-            .collect_map();
+            .collect();
         let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
     }

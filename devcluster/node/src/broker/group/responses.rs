@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::OrderBy as _;
 use kr_coordinator::GroupResponse;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
@@ -132,7 +131,7 @@ fn list(parts: impl Iterator<Item = GroupResponse>) -> Option<ListGroupsResponse
             _ => return None,
         }
     }
-    groups.order_by(|a, b| a.group_id.cmp(&b.group_id));
+    groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
     Some(ListGroupsResponse::default().with_groups(groups))
 }
 

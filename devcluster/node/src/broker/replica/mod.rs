@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use kr_collections::CollectMap as _;
 use kr_log::checkpoint::{self, Offsets};
 use kr_log::clean_shutdown::CleanShutdown;
 use kr_log::{CleaningId, Disk, Log, LogError, TailCache, layout};
@@ -259,14 +258,14 @@ impl Replicas {
         let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
         let known = self.written().filter_map(|p| Some((p, offset(p)?)));
         let in_dir = known.filter(|(p, _)| p.log.dir().parent() == Some(dir));
-        in_dir.map(|(p, offset)| (name(p), offset)).collect_map()
+        in_dir.map(|(p, offset)| (name(p), offset)).collect()
     }
 
     /// Returns the offsets up to which logs were cleaned.
     fn cleaned_offsets(&self, cleaned: impl Fn(&Log) -> Option<Offset>) -> Offsets {
         let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
         let known = self.written().filter_map(|p| Some((p, cleaned(&p.log)?)));
-        known.map(|(p, offset)| (name(p), offset)).collect_map()
+        known.map(|(p, offset)| (name(p), offset)).collect()
     }
 
     /// Gives the followers of all partitions the whole `replica.lag.time.max.ms`, because they could not fetch before.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::message::ResponseKind;
@@ -57,7 +56,7 @@ pub(super) fn fetch_response(view: &ClusterView<'_>, request: ShareRequest) -> R
         Stage::Acknowledge | Stage::Fetching(_) => Vec::new(),
     };
     let mut partitions: BTreeMap<PartitionKey, PartitionData> =
-        fetched.into_iter().map(|fetched| (fetched.key, partition_data(fetched))).collect_map();
+        fetched.into_iter().map(|fetched| (fetched.key, partition_data(fetched))).collect();
     for (key, code) in request.outcomes.codes {
         let data = PartitionData::default().with_partition_index(key.partition.0);
         partitions.entry(key).or_insert(data).acknowledge_error_code = code.0;

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{Ending, Markers, Producer, TopicPartition, TxnShard};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId};
@@ -132,5 +131,5 @@ fn codes(response: &WriteTxnMarkersResponse) -> BTreeMap<(&str, i32), ErrorCode>
         let name = topic.name.as_str();
         topic.partitions.iter().map(move |p| ((name, p.partition_index), ErrorCode(p.error_code)))
     });
-    codes.collect_map()
+    codes.collect()
 }

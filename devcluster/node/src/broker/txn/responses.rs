@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_coordinator::{Producer, TopicPartition, TxnResponse};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -66,7 +65,7 @@ impl TxnWait {
                         TxnResponse::Verify(codes) => codes,
                         TxnResponse::Add(result) => {
                             let code = code(result, version);
-                            partitions.into_iter().map(|at| (at, code)).collect_map()
+                            partitions.into_iter().map(|at| (at, code)).collect()
                         }
                         _ => return None,
                     };
@@ -186,7 +185,7 @@ fn list(
             _ => return None,
         }
     }
-    states.order_by(|a, b| a.transactional_id.cmp(&b.transactional_id));
+    states.sort_by(|a, b| a.transactional_id.cmp(&b.transactional_id));
     let response = ListTransactionsResponse::default().with_transaction_states(states);
     Some(response.with_unknown_state_filters(unknown))
 }

@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use kr_collections::CollectMap as _;
 use kr_coordinator::{Producer, TopicPartition};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
@@ -124,7 +123,7 @@ fn stale<'a>(
         let epoch = replicas.get(**key).and_then(|partition| partition.log.producer_epoch(producer.id));
         epoch.is_some_and(|epoch| producer.epoch < epoch)
     };
-    partitions.filter(is_stale).map(|key| (*key, ErrorCode::INVALID_PRODUCER_EPOCH)).collect_map()
+    partitions.filter(is_stale).map(|key| (*key, ErrorCode::INVALID_PRODUCER_EPOCH)).collect()
 }
 
 fn request<'a>(
@@ -208,7 +207,7 @@ impl TxnDriver<'_> {
                     TopicPartition { topic: partition.topic.to_string(), partition: partition.key.partition };
                 (at, partition.key)
             })
-            .collect_map()
+            .collect()
     }
 
     /// Sends a request to the coordinator for the first write of a producer. Returns `false` if the write does not have
@@ -249,7 +248,7 @@ impl TxnDriver<'_> {
         }
         let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
-        let refused = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect_map();
+        let refused: BTreeMap<_, _> = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
         self.perform_write(id, &refused);
         false
     }

@@ -7,7 +7,6 @@ use kafka_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use kafka_protocol::messages::{GroupId, OffsetCommitRequest};
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::messages::OffsetCommitResponse;
@@ -86,7 +85,7 @@ impl Client {
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
         let codes: BTreeMap<_, _> =
-            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect_map();
+            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
         let result = |(topic_partition, _): &(&TopicPartition, &NewOffset)| {
             let what = format!("set the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(*topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);

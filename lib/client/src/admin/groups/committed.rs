@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_protocol::messages::{GroupId, OffsetFetchRequest};
-use kr_collections::CollectMap as _;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::OffsetFetchResponse;
@@ -119,7 +118,7 @@ impl Client {
                 check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());
             (id, outcome)
         };
-        Ok(response.groups.into_iter().map(fetched).collect_map())
+        Ok(response.groups.into_iter().map(fetched).collect())
     }
 
     async fn fetch_each(&self, node: NodeId, groups: Vec<String>, is_stable: bool) -> PerGroup<Offsets> {
@@ -135,7 +134,7 @@ impl Client {
                 (id, outcome)
             }
         });
-        all_results(asked.collect()).await.into_iter().collect_map()
+        all_results(asked.collect()).await.into_iter().collect()
     }
 }
 

@@ -6,7 +6,6 @@ use kafka_protocol::messages::offset_delete_request::{
     OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
 use kafka_protocol::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest};
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
@@ -30,7 +29,7 @@ impl Client {
                 let what = Attempt::on_group("delete", &id);
                 (id, check_code(what, result.error_code, result.error_message.as_ref()))
             };
-            Ok(response.results.iter().map(result).collect_map())
+            Ok(response.results.iter().map(result).collect())
         };
         self.ask_coordinators(ids, "delete groups", ask).await
     }
@@ -59,7 +58,7 @@ impl Client {
         let answer = self.ask(Route::Coordinator(id), &what, build).await?;
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
         let codes: BTreeMap<_, _> =
-            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect_map();
+            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
         let result = |topic_partition: &TopicPartition| {
             let what = format!("delete the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kafka_protocol::messages::ListGroupsRequest;
-use kr_collections::OrderBy as _;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::list_groups_response::ListedGroup;
@@ -55,7 +54,7 @@ impl Client {
                 Err(error) => failed.push((broker, error)),
             }
         }
-        failed.order_by_key(|(broker, _)| *broker);
+        failed.sort_by_key(|(broker, _)| *broker);
         // A broker lists the groups that it coordinates, so later requests need not look up the coordinators.
         let known = groups
             .values()

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -100,7 +99,7 @@ impl Client {
             Subscription::none(if is_share { GroupType::Share } else { GroupType::Classic })
         };
         let mut found: BTreeMap<String, Subscription> =
-            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect_map();
+            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect();
         let with_members = listed.iter().filter(|group| group.state.as_deref() != Some("Empty"));
         let with_members: Vec<String> = with_members.map(|group| group.id.clone()).collect();
         for (id, described) in self.describe_groups(&with_members).await {
@@ -118,7 +117,7 @@ impl Client {
         groups: &BTreeMap<String, Subscription>,
         only: Option<&[&str]>,
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
-        let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
+        let types: BTreeMap<_, _> = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
         let rights = async {
             if only.is_none() && !groups.is_empty() {
                 self.check_rights_to(Listing::CommittedOffsets).await;
@@ -133,7 +132,7 @@ impl Client {
         ids: &[String],
     ) -> Result<(PerGroup<GroupDescription>, PerGroup<ConsumedPartitions>), Error> {
         // All types but share groups use the same request for their offsets.
-        let assumed = ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map();
+        let assumed: BTreeMap<_, _> = ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect();
         let (described, mut offsets, _) = tokio::join!(
             self.describe_groups(ids),
             self.visible_offsets(&assumed),
@@ -141,9 +140,9 @@ impl Client {
         );
         let existing = || described.values().flatten();
         let groups: BTreeMap<_, _> =
-            existing().map(|group| (group.id.clone(), Subscription::from(group))).collect_map();
+            existing().map(|group| (group.id.clone(), Subscription::from(group))).collect();
         let sharing = existing().filter(|group| group.group_type == GroupType::Share);
-        let sharing = sharing.map(|group| (group.id.clone(), group.group_type)).collect_map();
+        let sharing: BTreeMap<_, _> = sharing.map(|group| (group.id.clone(), group.group_type)).collect();
         offsets.extend(self.visible_offsets(&sharing).await);
         offsets.retain(|id, _| groups.contains_key(id));
         let consumed = self.consumed_with(&groups, None, offsets).await?;
@@ -165,7 +164,7 @@ impl Client {
                 let committed = offsets
                     .into_iter()
                     .map(|(topic_partition, committed)| (topic_partition, Some(committed)));
-                let mut found: ConsumedPartitions = committed.collect_map();
+                let mut found: ConsumedPartitions = committed.collect();
                 for topic_partition in groups.get(&id).into_iter().flat_map(|group| &group.assigned) {
                     found.entry(topic_partition.clone()).or_default();
                 }
@@ -223,7 +222,7 @@ impl Client {
         let mut logs: BTreeMap<TopicPartition, LogRange> = ends
             .into_iter()
             .map(|(partition, end)| (partition, LogRange { end, ..LogRange::default() }))
-            .collect_map();
+            .collect();
         let needs_more = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
             let log = logs.get(partition).copied().unwrap_or_default();
             let committed = committed.as_ref().map(|committed| committed.offset);
@@ -243,10 +242,7 @@ impl Client {
             let log = logs.get(&partition).copied().unwrap_or_default();
             (partition, Position { committed, log })
         };
-        consumed
-            .into_iter()
-            .map(|(id, found)| (id, found.into_iter().map(position).collect_map()))
-            .collect_map()
+        consumed.into_iter().map(|(id, found)| (id, found.into_iter().map(position).collect())).collect()
     }
 
     /// Returns the positions of a described group with all bounds of the logs.
@@ -288,6 +284,6 @@ impl Client {
         found
             .into_iter()
             .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))
-            .collect_map()
+            .collect()
     }
 }

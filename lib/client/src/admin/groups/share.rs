@@ -11,7 +11,6 @@ use kafka_protocol::messages::{
     AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest, GroupId,
     TopicName,
 };
-use kr_collections::CollectMap as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::AlterShareGroupOffsetsResponse;
@@ -54,7 +53,7 @@ impl Client {
             let outcome = offsets(&id, group);
             (id, outcome)
         };
-        Ok(response.groups.into_iter().map(found).collect_map())
+        Ok(response.groups.into_iter().map(found).collect())
     }
 
     /// Sets start offsets of a share group without members. The result contains every partition.
@@ -96,7 +95,7 @@ impl Client {
                 let outcome = check_code(what(&topic_partition), p.error_code, p.error_message.as_ref());
                 (topic_partition, outcome)
             })
-            .collect_map();
+            .collect();
         let result = |topic_partition: &TopicPartition| {
             let missing_in_response = || {
                 // Apache Kafka 4.1 returns an empty response and does nothing.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use kr_client::Address;
 use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collections::CollectMap as _;
 use kr_health::nodes::{NodeFacts, Setting};
 use kr_health::{Cause, Data, Facts, diagnose};
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
@@ -52,7 +51,7 @@ impl ClusterState {
             .filter_map(|broker| {
                 Some((broker.id, self.pulses.get(&broker.id)?.value.round_trip.as_ref().err()?.to_string()))
             })
-            .collect_map();
+            .collect();
         let topics = self.topic_facts(!unreachable.is_empty());
         let min_isr = |topic: &Topic| {
             let value = self.configs.get(topic.name.as_str())?.value.min_isr.as_ref().ok()?.to_string();
@@ -83,19 +82,15 @@ impl ClusterState {
             brokers: self.brokers().iter().map(Broker::node).collect(),
             unreachable,
             nodes: self.node_facts(),
-            topic_configs: topics.iter().filter_map(min_isr).collect_map(),
+            topic_configs: topics.iter().filter_map(min_isr).collect(),
             topics,
             caps_min_isr: self.caps_min_isr(),
             quorum: self.known_quorum().map(Quorum::status),
             silent_quorum: self.silent_quorum(),
-            under_way: self
-                .moving
-                .as_ref()
-                .is_some_and(|seen| seen.value.is_ok())
-                .then(|| moving.collect_map()),
+            under_way: self.moving.as_ref().is_some_and(|seen| seen.value.is_ok()).then(|| moving.collect()),
             eligible: eligible
                 .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
-                .collect_map(),
+                .collect(),
             groups: self.groups_with_problems(),
             unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
             transactions: self.diagnosis.transactions.found.clone(),

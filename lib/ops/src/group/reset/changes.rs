@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CommittedOffset, FoundOffset, GroupType, OffsetSpec, Offsets, TopicPartition};
 use kr_client::{Client, Error};
-use kr_collections::CollectMap as _;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -53,10 +52,11 @@ pub async fn offsets_of(
     client: &Client,
     standing: &BTreeMap<String, ChangeableGroup>,
 ) -> (BTreeMap<String, Offsets>, Vec<Failure>) {
-    let types = standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect_map();
+    let types: BTreeMap<_, _> =
+        standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect();
     let mut failures = Vec::new();
     let offsets = successes(client.offsets_of_groups(&types).await, &mut failures);
-    (offsets.into_iter().collect_map(), failures)
+    (offsets.into_iter().collect(), failures)
 }
 
 /// Returns the offsets of the first records with at least this timestamp; `None` if there is none.
@@ -71,7 +71,7 @@ pub async fn at_time(
     let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
     let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
     let found = successes(found, &mut failures).into_iter();
-    (found.map(|(partition, found)| (partition, position(found))).collect_map(), failures)
+    (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
 }
 
 /// Plans the change of each partition of each group.
@@ -144,7 +144,7 @@ async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBoun
         let start = offset(partition, starts.remove(partition));
         (partition.clone(), start.and_then(|start| end.map(|end| (start, end))))
     };
-    partitions.iter().map(log).collect_map()
+    partitions.iter().map(log).collect()
 }
 
 /// Adds the timestamps of the records at the old and new positions.

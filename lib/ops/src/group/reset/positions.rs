@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use kr_client::Client;
 use kr_client::admin::{Offsets, TopicPartition};
-use kr_collections::CollectMap as _;
 use kr_text::count::counted;
 use kr_text::spelling;
 
@@ -122,7 +121,7 @@ pub async fn requested_positions(
             Source::Position(_) if all_topics => offsets
                 .keys()
                 .filter_map(|partition| Some((partition.clone(), *of_all.get(partition)?)))
-                .collect_map(),
+                .collect(),
             Source::Position(_) => of_all.clone(),
             Source::Group(others) => {
                 let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
@@ -149,7 +148,7 @@ fn chosen(
     offsets
         .filter(|(partition, _)| is_chosen(partition))
         .map(|(partition, offset)| (partition, RequestedPosition::Exactly(offset)))
-        .collect_map()
+        .collect()
 }
 
 /// Resolves a position that applies to all partitions.
@@ -167,7 +166,7 @@ pub async fn positions_in(
         // Groups and files come with offsets of their own.
         Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
     };
-    (partitions.iter().map(|partition| (partition.clone(), position)).collect_map(), Vec::new())
+    (partitions.iter().map(|partition| (partition.clone(), position)).collect(), Vec::new())
 }
 
 /// Warns about groups that do not exist and will be created, because their names may be misspelled.

@@ -12,7 +12,6 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_kafka::acl::Acl;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 
@@ -87,7 +86,7 @@ pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> 
         planner.users(wanted, actual);
     }
     exceptions::check(wanted, actual, &mut planner.plan);
-    planner.plan.changes.order_by_key(Change::rank);
+    planner.plan.changes.sort_by_key(Change::rank);
     planner.plan
 }
 
@@ -124,7 +123,7 @@ impl Planner<'_> {
         hidden: &BTreeSet<String>,
     ) {
         let mut in_metrics: BTreeMap<String, &String> =
-            actual.keys().map(|name| (name.replace('.', "_"), name)).collect_map();
+            actual.keys().map(|name| (name.replace('.', "_"), name)).collect();
         for (name, topic) in wanted.iter().filter(|(name, _)| !hidden.contains(*name)) {
             if let Some(existing) = actual.get(name) {
                 self.replicas(name, topic, existing);

@@ -4,8 +4,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use kr_collections::OrderBy as _;
-
 use crate::manifest::origin::{FileError, Origin, Source};
 
 /// Extensions of the files that are read.
@@ -64,7 +62,7 @@ impl Folder {
             }
         }
         files.sort();
-        missing.order_by_key(|(path, ..)| path.clone());
+        missing.sort_by_key(|(path, ..)| path.clone());
         let error = |(path, message, hint): (PathBuf, &str, &str)| {
             Origin::of(&Arc::new(Source::new(path.to_string_lossy(), "")), None).error(message).hint(hint)
         };

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use kr_collections::CollectMap as _;
 use kr_kafka::acl::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{CLIENT_KEYS, IP_KEY, QuotaEntity, QuotaValues};
 use kr_kafka::scram::ScramMechanism;
@@ -237,8 +236,7 @@ pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let mechanisms =
         entry.optional("mechanisms", |list| list.one_or_more(|one| mechanism(one.text()?, one)))?;
     let mechanisms = mechanisms.unwrap_or_else(|| vec![ScramMechanism::Sha512]);
-    let mut credentials: BTreeMap<_, _> =
-        mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect_map();
+    let mut credentials: BTreeMap<_, _> = mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect();
     match entry.get("iterations") {
         Some(each) if each.value.is_object() => {
             for (name, count) in each.entries()? {

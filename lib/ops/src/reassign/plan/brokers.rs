@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
-use kr_collections::{CollectMap as _, OrderBy as _};
 use kr_wire::ids::NodeId;
 
 use super::load::Load;
@@ -89,7 +88,7 @@ fn even_out(
     let mut lists: BTreeMap<TopicPartition, Vec<NodeId>> = heaviest_first(plan_cluster, only, &load)
         .into_iter()
         .map(|(name, partition)| (name.clone(), partition.replicas.clone()))
-        .collect_map();
+        .collect();
     // Very small partitions are not moved, because this would hardly change the balance.
     let weights = || plan_cluster.partitions.values().map(|partition| load.weight(partition));
     let small = weights().sum::<u64>() / u64::try_from(weights().count().max(1)).unwrap_or(u64::MAX) / 10;
@@ -178,7 +177,7 @@ fn may_move(plan_cluster: &PlanCluster, replicas: &[NodeId], giver: NodeId, take
 
 fn by_load(nodes: &BTreeSet<NodeId>, load: &Load) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = nodes.iter().copied().collect();
-    nodes.order_by_key(|node| (load.of(*node), *node));
+    nodes.sort_by_key(|node| (load.of(*node), *node));
     nodes
 }
 
@@ -190,6 +189,6 @@ fn heaviest_first<'a>(
 ) -> Vec<(&'a TopicPartition, &'a PlanPartition)> {
     let is_wanted = |name: &TopicPartition| only.is_none_or(|topics| topics.contains(&*name.topic));
     let mut all: Vec<_> = plan_cluster.partitions.iter().filter(|(name, _)| is_wanted(name)).collect();
-    all.order_by_key(|(name, partition)| (std::cmp::Reverse(load.weight(partition)), *name));
+    all.sort_by_key(|(name, partition)| (std::cmp::Reverse(load.weight(partition)), *name));
     all
 }

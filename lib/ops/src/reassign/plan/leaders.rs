@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::{Move, PlanCluster, moves};
@@ -15,8 +14,7 @@ use super::{Move, PlanCluster, moves};
 /// long as this reduces the difference.
 pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> Vec<Move> {
     let mut lists: BTreeMap<TopicPartition, Vec<NodeId>> = BTreeMap::new();
-    let mut led: BTreeMap<NodeId, usize> =
-        plan_cluster.usable().into_iter().map(|node| (node, 0)).collect_map();
+    let mut led: BTreeMap<NodeId, usize> = plan_cluster.usable().into_iter().map(|node| (node, 0)).collect();
     for (name, partition) in &plan_cluster.partitions {
         if let Some(first) = partition.replicas.first() {
             *led.entry(*first).or_default() += 1;
@@ -58,7 +56,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
         }
         *led.entry(to).or_default() += 1;
     }
-    moves(plan_cluster, lists.into_iter().collect_map())
+    moves(plan_cluster, lists.into_iter().collect())
 }
 
 /// Returns the replicas that can become the preferred leader: the old and the new leader, and the position of the new one.

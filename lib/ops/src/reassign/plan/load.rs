@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_collections::CollectMap as _;
 use kr_wire::ids::NodeId;
 
 use super::{BalanceMeasure, PlanCluster, PlanPartition};
@@ -17,7 +16,7 @@ pub struct Load {
 impl Load {
     /// Calculates the load of all brokers.
     pub fn of_cluster(plan_cluster: &PlanCluster, weigh: BalanceMeasure) -> Self {
-        let mut load = Self { weigh, carried: plan_cluster.brokers.keys().map(|id| (*id, 0)).collect_map() };
+        let mut load = Self { weigh, carried: plan_cluster.brokers.keys().map(|id| (*id, 0)).collect() };
         for partition in plan_cluster.partitions.values() {
             for node in &partition.replicas {
                 load.add(*node, partition);

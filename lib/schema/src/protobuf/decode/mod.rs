@@ -7,8 +7,6 @@ mod forms;
 
 use std::ops::Range;
 
-use kr_collections::OrderBy as _;
-
 use super::editions::Presence;
 use super::layout::{
     BASE64, FieldLayout, Form, Integer, Layouts, MessageLayout, Shape, Sign, UNKNOWN, ValueType,
@@ -114,7 +112,7 @@ impl<'d> Decoder<'_, 'd> {
             self.drop_replaced_members(message, start);
         }
         if !self.stack[start..].is_sorted_by_key(|found| found.position) {
-            self.stack[start..].order_by_key(|found| found.position);
+            self.stack[start..].sort_by_key(|found| found.position);
         }
         Ok(start..self.stack.len())
     }

@@ -8,7 +8,6 @@ mod forms;
 use std::borrow::Cow;
 
 use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine as _};
-use kr_collections::OrderBy as _;
 
 use super::editions::Presence;
 use super::layout::{
@@ -153,7 +152,7 @@ impl<'j> Encoder<'_, 'j> {
         }
         let members = &mut self.stack[start..];
         if !members.is_sorted_by(|one, other| one.position < other.position) {
-            members.order_by_key(|member| member.position);
+            members.sort_by_key(|member| member.position);
             if let Some(pair) = members.windows(2).find(|pair| pair[0].position == pair[1].position) {
                 return Err(DataError::set_twice(&message.fields[pair[0].position].names[0]));
             }

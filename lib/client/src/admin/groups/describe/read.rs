@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::{
@@ -78,7 +77,7 @@ pub(super) fn share(group: of_share::DescribedGroup) -> DescribedGroup {
 /// Sorts members by id.
 pub(super) fn by_id(members: impl Iterator<Item = GroupMember>) -> Vec<GroupMember> {
     let mut members: Vec<GroupMember> = members.collect();
-    members.order_by(|a, b| a.id.cmp(&b.id));
+    members.sort_by(|a, b| a.id.cmp(&b.id));
     members
 }
 

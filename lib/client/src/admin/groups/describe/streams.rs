@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use kr_collections::OrderBy as _;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 use kr_wire::messages::{TopicName, streams_group_describe_response as answer};
@@ -140,7 +139,7 @@ fn of_topology(topology: &answer::Topology) -> Topology {
             changelog_topics: names(&part.state_changelog_topics),
         })
         .collect();
-    subtopologies.order_by(|a, b| a.id.cmp(&b.id));
+    subtopologies.sort_by(|a, b| a.id.cmp(&b.id));
     Topology { epoch: topology.epoch, subtopologies }
 }
 
