@@ -166,7 +166,10 @@ def cluster(s):
     levels = {
         feature["Name"]: feature["MaxVersionLevel"] for feature in s.on_each("ApiVersions", 4, _SOFTWARE)[0]["FinalizedFeatures"]
     }
-    levels = dict(sorted(levels.items())) | {"kraft.version": 0}
+    levels = dict(sorted(levels.items()))
+    # With several voters, the answer of Apache Kafka depends on the time since the election (docs/dev/differences.md).
+    if len(s.sides[0].all_nodes) == 1:
+        levels["kraft.version"] = 0
 
     def update(change, versions, is_checked_only):
         updates = [
