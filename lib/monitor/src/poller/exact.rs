@@ -65,8 +65,10 @@ impl Poller {
     /// Returns the new events of the log, and corrects the start times of controllers that were reported before.
     fn select(&mut self, mut events: Vec<Event>) -> Vec<ClusterUpdate> {
         self.update_from_events(&events);
-        if let Some(until) = self.inferred_until.filter(|_| !self.is_exact) {
-            events.retain(|event| event.when.latest() > until || epoch(event).is_some());
+        if self.is_exact {
+            self.handover.logged(&events);
+        } else {
+            events.retain(|event| self.handover.is_news(event) || epoch(event).is_some());
         }
         let was_said = |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.said);
         let mut news: Vec<ClusterUpdate> =

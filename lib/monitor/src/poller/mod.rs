@@ -17,6 +17,7 @@ pub mod diagnosis;
 pub mod displayed;
 mod exact;
 pub mod groups;
+mod handover;
 pub mod hedge;
 mod nodes;
 pub mod observer;
@@ -54,6 +55,7 @@ use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownRea
 use diagnosis::TransactionScan;
 use displayed::DisplayedContent;
 use groups::{GroupPoll, GroupWatch};
+use handover::Handover;
 use hedge::Hedges;
 use nodes::NodeWatch;
 use observer::NonTopicState;
@@ -262,8 +264,7 @@ struct Poller {
     from_log: Option<NonTopicState>,
     /// Partitions that had eligible replicas outside the ISR in the last report of the log.
     had_eligible: BTreeSet<TopicPartition>,
-    /// Events of the log up to this time were already found by polling while the log was unavailable.
-    inferred_until: Option<Time>,
+    handover: Handover,
     /// Controller changes that the log should report, with the time after which they are reported without it.
     unsaid: Vec<(Mono, Event)>,
     /// Epoch of the newest controller that was reported before the log did.
@@ -312,7 +313,7 @@ impl Poller {
             is_exact: false,
             from_log: None,
             had_eligible: BTreeSet::new(),
-            inferred_until: None,
+            handover: Handover::new(system_time()),
             unsaid: Vec::new(),
             said: None,
         }

@@ -11,7 +11,6 @@ use super::exact::combine;
 use super::{PollResult, Poller, convert};
 use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
-use crate::event::detector::time_of;
 use crate::event::{Change, Event, EventTime};
 use crate::poller::DataRequest;
 use crate::poller::schedule::PollTask;
@@ -144,7 +143,7 @@ impl Poller {
         if !events.is_empty() {
             self.update_from_events(&events);
             if !self.is_exact {
-                self.inferred_until = Some(time_of(&seen));
+                self.handover.polled(&events);
             }
         }
         self.want_minimums();
