@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
 use kr_client::{BatchFacts, ConsumedRecord, StartAt};
-use kr_health::{GroupHistory, GroupObservation, StuckRebalance};
+use kr_health::{GroupHistory, StuckRebalance};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::groups::report;
 use kr_monitor::recording::playback::PlaybackPosition;
@@ -87,7 +87,7 @@ impl Watch {
         let group =
             GroupDescription { id, state, group_type: self.group_type, members, ..Default::default() };
         let positions = (0..).zip(committed).map(position).collect();
-        let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0).as_ref());
+        let seen = self.history.observe(at.0, group, positions);
         let reports = vec![report(self.history.add(seen))];
         let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
         self.reports.push(Msg::Cluster(ClusterUpdate::Observed(seen.clone())));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use kr_client::admin::GroupDescription;
+use kr_client::admin::{GroupDescription, Positions};
 use kr_wire::ids::NodeId;
 
 use super::packed::{PackedList, PackedObservation};
@@ -57,7 +57,7 @@ impl GroupHistory {
     }
 
     /// Returns the observation that precedes one at this time, unless it is too old to continue from.
-    pub fn before(&self, at_ms: i64) -> Option<GroupObservation> {
+    fn before(&self, at_ms: i64) -> Option<GroupObservation> {
         let latest =
             self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
         let partitions: BTreeMap<_, _> =
@@ -65,12 +65,19 @@ impl GroupHistory {
         Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
     }
 
-    /// Adds an observation, and returns the evidence that ends with it.
-    pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
-        match self.before(seen.at_ms) {
+    /// Returns an observation whose times continue those of the previous one. Pass it to [`Self::add`].
+    pub fn observe(&mut self, at_ms: i64, group: GroupDescription, positions: Positions) -> GroupObservation {
+        let previous = self.before(at_ms);
+        let seen = GroupObservation::new(at_ms, group, positions, previous.as_ref());
+        match previous {
             Some(previous) => self.learn_waits(&previous, &seen),
             None => *self = Self::default(),
         }
+        seen
+    }
+
+    /// Adds the result of [`Self::observe`], and returns the evidence that ends with it.
+    pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
         let (packed, step_ms) =
             (Arc::new(PackedObservation::of(&seen, self.latest.as_deref())), self.step_ms(&seen.group));
         let partitions = std::mem::take(&mut seen.times.partitions);

@@ -32,10 +32,12 @@ fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> boo
 /// Returns true if the group has waited for the same open transaction in both observations.
 pub(crate) fn stays_blocked(case: &GroupEvidence, partition: &TopicPartition) -> bool {
     let (first, second) = (&case.first, &case.second);
-    let has_stayed = first.committed(partition) == second.committed(partition)
-        && first.log(partition).stable_end < first.log(partition).end;
+    let has_stayed = || {
+        first.committed(partition) == second.committed(partition)
+            && first.log(partition).stable_end < first.log(partition).end
+    };
     is_blocked(second, partition)
-        && (has_stayed || is_blocked(first, partition))
+        && (has_stayed() || is_blocked(first, partition))
         && first.log(partition).stable_end == second.log(partition).stable_end
 }
 

@@ -323,7 +323,7 @@ impl Watched {
         let (state, group_type) = (state.to_owned(), self.group_type);
         let group = GroupDescription { state, group_type, members, ..GroupDescription::default() };
         let positions = (0..).zip(committed).map(position).collect();
-        let mut seen = GroupObservation::new(at_ms, group, positions, self.history.before(at_ms).as_ref());
+        let mut seen = self.history.observe(at_ms, group, positions);
         for (times, committed) in seen.times.partitions.values_mut().zip(committed) {
             if self.has_timestamps && *committed < second {
                 let (offset, timestamp_ms) = (Offset(committed * 10), Some(committed * 1_000));
@@ -524,12 +524,7 @@ fn with_members(steps: &str, interval_s: i64, commits: bool) -> GroupSummary {
         let mut seen =
             observation(step * interval_s * 1_000, Some(if commits { step } else { 0 }), 0, 99, 99);
         seen.group.members = ids.chars().map(|id| member(&id.to_string(), &[0])).collect();
-        let seen = GroupObservation::new(
-            seen.at_ms,
-            seen.group,
-            seen.positions,
-            history.before(seen.at_ms).as_ref(),
-        );
+        let seen = history.observe(seen.at_ms, seen.group, seen.positions);
         history.add(seen).summary()
     });
     summaries.reduce(|_, newer| newer).unwrap()

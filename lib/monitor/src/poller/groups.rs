@@ -195,8 +195,8 @@ impl GroupRequest {
         for (id, found) in groups {
             match found {
                 Ok((group, Ok(positions))) => {
-                    let previous = histories.get(id.as_str()).and_then(|history| history.before(now.0));
-                    observations.push(GroupObservation::new(now.0, group, positions, previous.as_ref()));
+                    let history = histories.entry(id.into()).or_default();
+                    observations.push(history.observe(now.0, group, positions));
                 }
                 Ok((group, Err(error))) if detailed_up_to == Some(usize::MAX) => {
                     reports.push((convert::group_detail(group, Err(convert::gap(&error))), None));

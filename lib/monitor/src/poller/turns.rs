@@ -54,8 +54,11 @@ pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
         Urgency::Unsettled => group.waited_ms >= 1_500,
     };
     // Groups that are nearly due join those that are, because they share the requests.
-    let due_ms =
-        if groups.iter().any(|group| group.waited_ms >= round_ms) { round_ms * 3 / 4 } else { i64::MAX };
+    let due_ms = if groups.iter().any(|group| group.waited_ms >= round_ms) {
+        round_ms - ROUND_MIN_MS / 4
+    } else {
+        i64::MAX
+    };
     groups.retain(|group| is_urgent(group) || group.waited_ms >= due_ms);
     let mut spent = 0;
     let mut has_room = |group: &Waiting<'_>, limit: usize| {

@@ -282,7 +282,10 @@ impl RecordingBuffer {
     pub fn close(&mut self) {
         let Some(open) = self.open.take() else { return };
         self.flush();
-        let bytes = self.packer.as_mut().map(|packer| std::mem::take(packer.get_mut())).unwrap_or_default();
+        let mut bytes =
+            self.packer.as_mut().map(|packer| std::mem::take(packer.get_mut())).unwrap_or_default();
+        // The limit of the buffer counts only the used bytes.
+        bytes.shrink_to_fit();
         let OpenFrame { kind, first, events, .. } = open;
         let frame = Frame { kind, first, last: self.clock, events, bytes };
         self.bytes += frame.len();

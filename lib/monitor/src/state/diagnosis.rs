@@ -48,6 +48,8 @@ pub(super) struct GroupOverview {
     pub(super) unmeasured: usize,
     /// Result of [`super::ClusterState::is_group_calm`] for each group.
     pub(super) calm: Vec<bool>,
+    /// Summaries that have a problem, including outdated ones.
+    pub(super) problems: Vec<Arc<GroupSummary>>,
 }
 
 impl PartialEq for Derived {

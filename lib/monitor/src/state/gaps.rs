@@ -32,9 +32,11 @@ impl ClusterState {
         self.group_overview().calm.get(index) == Some(&true)
     }
 
-    fn group_overview(&self) -> &GroupOverview {
+    pub(super) fn group_overview(&self) -> &GroupOverview {
         self.derived.groups.get_or_init(|| {
-            let mut overview = GroupOverview::default();
+            let problems = self.watched.groups.values().filter(|summary| summary.problem.is_some());
+            let mut overview =
+                GroupOverview { problems: problems.cloned().collect(), ..GroupOverview::default() };
             for group in self.groups.iter().flat_map(|seen| &seen.value.0) {
                 let (summary, track) = (self.group_summary(&group.id), self.group_track(&group.id));
                 let is_measured =

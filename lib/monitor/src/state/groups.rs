@@ -129,12 +129,7 @@ impl ClusterState {
             let ids: BTreeSet<&str> = self.group_details.keys().map(|id| &**id).chain(searched).collect();
             return ids.into_iter().filter_map(|id| self.recorded_problem(id)).map(Arc::new).collect();
         }
-        self.watched
-            .groups
-            .values()
-            .filter(|summary| summary.problem.is_some() && self.is_current(summary))
-            .cloned()
-            .collect()
+        self.group_overview().problems.iter().filter(|summary| self.is_current(summary)).cloned().collect()
     }
 
     /// Returns the alarm of a group in a recording of an earlier release, which has no summaries.
