@@ -168,6 +168,7 @@ impl Container {
         {
             self.settings.set(ZOOKEEPER_COMPATIBLE, "true", None);
         }
+        self.notes.extend(raise_segment_size(&mut self.settings));
         topics::add(self.topics, brokers, &mut spec.topics, &mut self.notes);
         listeners::apply(&mut self.settings, brokers, &mut spec, &mut self.notes)?;
         if let Some(path) = self.jaas_file.filter(|_| spec.secure.is_none()) {
@@ -198,6 +199,17 @@ impl Container {
             )
         })
     }
+}
+
+/// Raises a size that only Kafka 3 accepts to the minimum of Kafka 4, and returns a warning.
+fn raise_segment_size(settings: &mut Properties) -> Option<String> {
+    const KEY: &str = "log.segment.bytes";
+    const MIN: u32 = 1 << 20;
+    let given: u32 = settings.get(KEY)?.parse().ok().filter(|size| (1..MIN).contains(size))?;
+    settings.set(KEY, &MIN.to_string(), None);
+    Some(format!(
+        "warning: {KEY} is {MIN} instead of {given}, as Kafka 4 requires; log.roll.ms also starts new segments"
+    ))
 }
 
 /// Returns the settings of the files, overridden by those of the variables.

@@ -6,7 +6,7 @@ use kr_text::env_file::Variables;
 use super::logins::jaas_file;
 
 /// Starts of the names that mean something to one of the images.
-const PREFIXES: [&str; 9] = [
+const PREFIXES: [&str; 14] = [
     "KAFKA_",
     "CONFLUENT_",
     "BITNAMI_",
@@ -16,6 +16,11 @@ const PREFIXES: [&str; 9] = [
     "EXTRA_ARGS",
     "HEAP_OPTS",
     "DOCKER_API_",
+    "ADVERTISED_",
+    "ADV_HOST",
+    "AUTO_CREATE_TOPICS",
+    "NUM_PARTITIONS",
+    "TOPICS",
 ];
 
 /// Variables of Debezium's image, which stand for the same names after `KAFKA_`.

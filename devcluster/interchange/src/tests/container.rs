@@ -314,3 +314,20 @@ fn mounted_volume_of_another_image_gets_the_data_unless_it_is_in_use() {
     write(&dir, "kafka/kafka-logs-box/meta.properties", "");
     assert!(start("/kafka", "own").contains("kafka-logs-box has the data of Apache Kafka"));
 }
+
+#[test]
+fn segment_size_of_kafka_3_is_raised_with_a_warning() {
+    for (given, used, warns) in
+        [("1024", "1048576", true), ("1048576", "1048576", false), ("2000000", "2000000", false)]
+    {
+        let variable = format!("KAFKA_LOG_SEGMENT_BYTES={given}");
+        assert_eq!(plan(&variable, dev()).unwrap().properties["log.segment.bytes"], used);
+        assert_eq!(notes(&variable).contains("warning: log.segment.bytes"), warns);
+    }
+    assert!(plan("KAFKA_LOG_SEGMENT_BYTES=0", dev()).is_err());
+}
+
+#[test]
+fn variables_of_unsupported_images_are_named() {
+    assert!(notes("ADVERTISED_HOST=kafka\nTOPICS=a\nTERM=xterm").ends_with(": ADVERTISED_HOST, TOPICS"));
+}
