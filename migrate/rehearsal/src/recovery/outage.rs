@@ -119,7 +119,7 @@ impl Probe {
         {
             return Ok(Some(seen));
         }
-        let topic = self.topic().await?;
+        let topic = self.topic(TOPIC).await?;
         if topic.partitions.iter().all(|partition| partition.leader == partition.replicas.first().copied()) {
             return Ok(None);
         }
@@ -139,7 +139,7 @@ impl Probe {
         if killed == Killed::Controller {
             return Ok(Outage { node: controller, partition: None });
         }
-        let topic = self.topic().await?;
+        let topic = self.topic(TOPIC).await?;
         let leaders = topic.partitions.iter().filter_map(|partition| Some((partition.leader?, partition.id)));
         let (node, partition) = leaders
             .into_iter()
@@ -179,13 +179,27 @@ impl Probe {
             // The controller may have created a topic without an answer, so each attempt has its own.
             self.requested += 1;
             let name = format!("{TOPIC}-{}", self.requested);
-            let topic = NewTopic { name, assignments: vec![vec![replica]], ..NewTopic::default() };
+            let topic =
+                NewTopic { name: name.clone(), assignments: vec![vec![replica]], ..NewTopic::default() };
             match self.create(topic).await {
                 Ok(()) => return Ok(()),
+                // A slow controller answers only the repeated request.
+                Err(error)
+                    if error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS)
+                        && self.has_leader(&name).await =>
+                {
+                    return Ok(());
+                }
                 Err(error) if began.elapsed() >= RECOVERY_TIMEOUT => return Err(error.into()),
                 Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,
             }
         }
+    }
+
+    async fn has_leader(&self, name: &str) -> bool {
+        self.topic(name)
+            .await
+            .is_ok_and(|topic| topic.partitions.iter().any(|partition| partition.leader.is_some()))
     }
 
     async fn create(&self, topic: NewTopic) -> Result<(), kr_client::Error> {
@@ -202,8 +216,8 @@ impl Probe {
         }
     }
 
-    async fn topic(&self) -> Result<Topic, Error> {
-        let topic = self.client.describe_topics(&[TOPIC]).await?.pop();
+    async fn topic(&self, name: &str) -> Result<Topic, Error> {
+        let topic = self.client.describe_topics(&[name]).await?.pop();
         let (_, topic) = topic.ok_or_else(|| Error::Unhealthy("the response has no topic".to_owned()))?;
         Ok(topic?)
     }
