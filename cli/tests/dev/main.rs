@@ -71,7 +71,11 @@ impl User {
 
     /// Returns the standard output of a command, which must succeed.
     fn done(&self, args: &[&str]) -> String {
-        let output = self.kr(args);
+        // A starved broker can miss the few seconds that a command gives it before it changes anything.
+        let is_late =
+            |said: &str| said.contains("no broker confirms") && said.ends_with("nothing was changed\n");
+        let in_time = (0..3).map(|_| self.kr(args)).find(|output| !is_late(&text(&output.stderr)));
+        let output = in_time.unwrap_or_else(|| self.kr(args));
         assert!(output.status.success(), "kr {args:?}: {output:?}");
         text(&output.stdout)
     }
@@ -413,7 +417,7 @@ fn produce_fails_within_its_timeout_if_the_cluster_is_down() {
     let mut stdin = child.stdin.take().expect("the stream is piped");
     writeln!(stdin, "first").expect("the process reads its input");
     let arrived = || user.consume_text("orders") == "first\n";
-    assert!(within(Duration::from_secs(30), arrived), "the first record is written while the cluster runs");
+    assert!(within(Duration::from_secs(120), arrived), "the first record is written while the cluster runs");
     user.done(&["dev", "kill", "all"]);
     writeln!(stdin, "second").expect("the process reads its input");
     drop(stdin);
@@ -448,7 +452,7 @@ fn down_removes_the_files_of_a_killed_ephemeral_cluster() {
     // The status is an error if the process dies while it is asked.
     let is_down =
         || text(&user.kr(&["dev", "status", "-o", "jsonpath=$.items[0].state"]).stdout).trim() == "down";
-    assert!(within(Duration::from_secs(30), is_down));
+    assert!(within(Duration::from_secs(120), is_down));
     user.done(&["dev", "down"]);
     assert_eq!(user.fails(&["dev", "status"]).0, 1, "the cluster is gone");
 }

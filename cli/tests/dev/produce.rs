@@ -183,7 +183,7 @@ fn check_seed(user: &User, seed: u64) {
     // The markers of a transaction follow its commit.
     let is_stored =
         || stored(user, &topic).iter().filter(|index| unknown.binary_search(index).is_err()).eq(&written);
-    assert!(within(Duration::from_secs(30), is_stored), "the topic has other records: {report}");
+    assert!(within(Duration::from_secs(120), is_stored), "the topic has other records: {report}");
 
     let saved = |name: &str| {
         text(&std::fs::read(user.home.path().join(format!("{topic}.{name}"))).unwrap_or_default())

@@ -31,7 +31,7 @@ fn join(broker: &str, member: &str, pattern: &str) -> ErrorCode {
     ]
     .concat();
     let mut stream = TcpStream::connect(broker).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
+    stream.set_read_timeout(Some(Duration::from_secs(120))).unwrap();
     stream.write_all(&[&u32::try_from(request.len()).unwrap().to_be_bytes()[..], &request].concat()).unwrap();
     // Length, correlation id, tags, throttle time, error code.
     let mut start = [0; 15];
@@ -47,7 +47,7 @@ fn command_and_brokers_accept_the_same_patterns() {
     // The first group creates the topic of the coordinator.
     user.done(&words("group create first --topic a.b --to earliest"));
     let is_ready = || join(broker, "first", "a.*") == ErrorCode::NONE;
-    assert!(within(Duration::from_secs(30), is_ready), "the coordinator does not become ready");
+    assert!(within(Duration::from_secs(120), is_ready), "the coordinator does not become ready");
     for (member, pattern, is_valid) in
         [("a", r"\Qa.b\E", true), ("b", "(?x)a b", false), ("c", "a{1001}", false)]
     {

@@ -1,7 +1,7 @@
 //! Tests of `kr resend` on a dev cluster.
 
 use std::process::Stdio;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -189,6 +189,11 @@ fn records_of_a_killed_run_are_not_repeated_unasked() {
 
 #[test]
 fn run_stops_if_its_progress_is_changed_or_cannot_be_stored() {
+    assert!([5, 40, 200].into_iter().any(change_progress_between_records));
+}
+
+/// Returns false if the machine was too slow to stop the run within these seconds between its records.
+fn change_progress_between_records(seconds: u32) -> bool {
     let (user, _) = start("");
     write(&user, "dead", (0..3).map(|number| letter("payments", number)));
     run(&user, "dev fault add --from kr --api OffsetCommit --error OFFSET_METADATA_TOO_LARGE --once");
@@ -196,15 +201,22 @@ fn run_stops_if_its_progress_is_changed_or_cannot_be_stored() {
     assert_eq!(user.consume_text("payments"), "");
 
     // The first run is stopped while it waits for its second record.
-    let mut slow = user.command(&words("resend dead --yes --rate 0.2"));
-    let slow = slow.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let (began, pause) = (Instant::now(), Duration::from_secs(seconds.into()));
+    let mut slow = user.command(&words(&format!("resend dead --yes --rate {}", 1.0 / f64::from(seconds))));
+    let mut slow = slow.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let has_sent_one = || text(&user.kr(&words("group export kr-resend")).stdout).contains("dead,0,1");
-    assert!(within(Duration::from_secs(60), has_sent_one));
+    let has_sent_one = within(pause, has_sent_one);
     signal("-STOP", slow.id().into());
+    if !has_sent_one || began.elapsed() >= pause {
+        slow.kill().unwrap();
+        slow.wait().unwrap();
+        return false;
+    }
     expect(&user, "dead", 0, "payments=2");
     signal("-CONT", slow.id().into());
     assert!(text(&slow.wait_with_output().unwrap().stderr).contains("has changed"));
     assert_eq!(user.consume("payments"), [0, 1, 2]);
+    true
 }
 
 #[test]

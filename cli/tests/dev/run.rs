@@ -185,7 +185,7 @@ fn next_run_removes_only_the_leftovers_of_killed_runs() {
     assert!(kept.iter().all(|pid| is_alive(pid)), "the other run continues");
     living.signal("-TERM");
     assert_eq!(living.end().0, Some(143));
-    signal("-KILL", kept[0].parse().expect("the value is a process id"));
+    assert!(within(TIMEOUT, || kept.iter().all(|pid| !is_alive(pid))));
 }
 
 #[test]

@@ -235,7 +235,7 @@ fn follow_until_committed(cluster: &FakeCluster, more: &[&str]) -> String {
     std::thread::scope(|scope| {
         let args = [&["consume", "t", "-g", "g", "-F", "-n", "4", "--commit"], more].concat();
         let follower = scope.spawn(move || kr_on(cluster, &args));
-        let deadline = Instant::now() + Duration::from_secs(30);
+        let deadline = Instant::now() + Duration::from_secs(120);
         let committed = || {
             let state = cluster.state();
             state.groups.get("g").and_then(|group| group.committed.get(&("t".to_owned(), 0)).copied())

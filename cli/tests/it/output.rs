@@ -147,8 +147,9 @@ fn watched_json_lines_contain_changes() {
 fn watched_tables_are_printed_one_after_another_in_a_pipe() {
     let cluster = cluster();
     let mut child = program(&cluster).args(["topic", "list", "-w=100ms"]).spawn().unwrap();
-    let lines = BufReader::new(child.stdout.take().unwrap()).lines();
-    let seen: Vec<String> = lines.take(10).map(Result::unwrap).collect();
+    // The pipe stays open, because closing it would end the command too.
+    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+    let seen: Vec<String> = lines.by_ref().take(10).map(Result::unwrap).collect();
     let is_time = |line: &String| line.parse::<jiff::Timestamp>().is_ok();
     assert_eq!(seen.iter().map(is_time).collect::<Vec<_>>()[..6], [true, false, false, false, false, true]);
     assert_eq!(seen[1..4], seen[6..9]);
@@ -272,8 +273,9 @@ fn bash_completes_with_the_script() {
     std::fs::write(directory.path().join("kr.bash"), script).unwrap();
     let programs = std::path::Path::new(env!("CARGO_BIN_EXE_kr")).parent().unwrap();
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
-    // Bash 3.2 has none of these builtins.
-    let line = "enable -n mapfile readarray compopt; source ./kr.bash; COMP_WORDS=(kr topic describe pay); COMP_CWORD=3; COMP_TYPE=9; \
+    // Bash 3.2 has none of these builtins. Completion waits only briefly for a cluster, so its cache is filled first.
+    let line = "KR_COMPLETE=refresh-topic kr -- kr >/dev/null; \
+        enable -n mapfile readarray compopt; source ./kr.bash; COMP_WORDS=(kr topic describe pay); COMP_CWORD=3; COMP_TYPE=9; \
         _clap_complete_kr kr pay describe; printf '%s\\n' \"${COMPREPLY[@]}\"";
     let output = Command::new("bash")
         .args(["--norc", "--noprofile", "-c", line])
