@@ -327,7 +327,10 @@ fn reading_stops_at_the_bound_of_unanswered_requests() {
 fn client_that_takes_no_answers_is_not_read_and_gets_all_of_them_later() {
     let node = start();
     let mut stream = node.connect();
-    for _ in 0..16 {
+    // The node handles everything that one read returns, so the later requests must wait for that.
+    stream.write_all(&framed(b"b").concat().repeat(12)).expect("write");
+    node.until("the first requests are read", |(frames, _)| *frames > 0);
+    for _ in 0..4 {
         send(&mut stream, b"b");
         std::thread::sleep(Duration::from_millis(5));
     }
