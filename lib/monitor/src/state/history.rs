@@ -1,5 +1,6 @@
 //! Recent events and connection attempts that the diagnosis depends on.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_health::History;
@@ -17,17 +18,13 @@ const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
 /// Returns the recent events.
 pub(super) fn of(cluster: &ClusterState) -> History {
-    // The oldest known controller is not a change.
-    let changes = cluster.terms.iter().take(cluster.terms.len().saturating_sub(1));
     let was_shut_down =
         |id: &NodeId| fence_of(cluster, *id).is_some_and(|fence| shutdown_before(cluster, fence).is_some());
     History {
         unclean_elections: unclean_elections(cluster)
             .filter_map(|event| event.change.topic_partition().cloned())
             .collect(),
-        controller_changes: changes
-            .take_while(|term| cluster.now.since(term.since.latest()) < ELECTION_WINDOW)
-            .count(),
+        controller_changes: controller_changes(cluster),
         // Before the start of the screen, only the leader is known.
         is_controller_new: cluster.is_before_start()
             || cluster
@@ -41,6 +38,15 @@ pub(super) fn of(cluster: &ClusterState) -> History {
             .filter(was_shut_down)
             .collect(),
     }
+}
+
+/// Counts each recent controller once. A replaced one can answer again for a moment, and an election can fail.
+fn controller_changes(cluster: &ClusterState) -> usize {
+    let mut epochs = BTreeSet::new();
+    let led = cluster.terms.iter().rev().filter(|term| term.leader.is_some());
+    // The oldest known controller is not a change.
+    let changes = led.filter(|term| term.epoch.is_none_or(|epoch| epochs.insert(epoch))).skip(1);
+    changes.filter(|term| cluster.now.since(term.since.latest()) < ELECTION_WINDOW).count()
 }
 
 /// Returns the recent unclean elections, newest first.

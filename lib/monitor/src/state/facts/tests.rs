@@ -160,6 +160,16 @@ fn unclean_elections_are_an_alarm_for_an_hour() {
 }
 
 #[test]
+fn late_answer_of_a_replaced_controller_is_not_a_change() {
+    let mut cluster = ClusterState::default();
+    let voters = [[(1, 0), (2, 0), (3, 0)], [(2, 0), (1, 0), (3, 0)]];
+    for (second, epoch) in (1..).zip([1, 2, 1, 2]) {
+        with_quorum(&mut cluster, epoch, second * 1_000, &voters[epoch as usize % 2]);
+    }
+    assert_eq!(cluster.facts().history.controller_changes, 1);
+}
+
+#[test]
 fn frequent_controller_changes_are_an_alarm() {
     let mut cluster = ClusterState::default();
     let voters = [[(1, 0), (2, 0), (3, 0)], [(2, 0), (1, 0), (3, 0)]];
