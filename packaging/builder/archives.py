@@ -59,7 +59,8 @@ def build_deb(program: Program, licences: Files, output: Path) -> Path:
     files = below("usr", installation(program, licences | {"copyright": File(COPYRIGHT)}, "vendor-completions"))
     architecture = DEBIAN_MACHINES[program.machine]
     control = CONTROL.format(
-        version=VERSION,
+        # A tilde sorts a pre-release before its release.
+        version=VERSION.replace("-", "~"),
         architecture=architecture,
         kibibytes=sum(len(file.content) for file in files.values()) // 1024,
         depends=f"Depends: libc6 (>= 2.{program.glibc})\n" if program.glibc else "",

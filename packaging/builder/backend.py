@@ -23,4 +23,5 @@ def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
     paths = {name: ROOT / name for name in run("git", "ls-files", "-z").split("\0") if name}
     files = {name: File(path.read_bytes(), path.stat().st_mode & 0o755) for name, path in paths.items()}
     files["PKG-INFO"] = File(wheel.metadata({}))
-    return write_tar(Path(sdist_directory, f"{wheel.NAME}.tar.gz"), below(wheel.NAME, files)).name
+    distribution = wheel.distribution_name()
+    return write_tar(Path(sdist_directory, f"{distribution}.tar.gz"), below(distribution, files)).name

@@ -2,12 +2,14 @@
 
 import base64
 import hashlib
+import re
 from pathlib import Path
 
-from .files import LICENSE, ROOT, SUMMARY, VERSION, File, Files, below, read_tree, write_zip
+from . import readme
+from .files import LICENSE, ROOT, SUMMARY, VERSION, BuildError, File, Files, below, read_tree, write_zip
 from .program import OLDEST_GLIBC, Program
 
-NAME = f"kr_kafka-{VERSION}"
+PRERELEASE_KINDS = {"alpha": "a", "beta": "b", "rc": "rc"}
 MACOS_TAGS = {"x86_64": "macosx_10_12_x86_64", "aarch64": "macosx_11_0_arm64"}
 
 ENTRY_POINTS = b"""\
@@ -17,6 +19,22 @@ kr-kafka = kr_kafka.__main__:main
 [pytest11]
 kr_kafka = kr_kafka.plugin
 """
+
+
+def python_version(version: str) -> str:
+    """Returns a version of Cargo in the spelling of PEP 440: 1.2.3-rc.1 becomes 1.2.3rc1."""
+    release, _, prerelease = version.partition("-")
+    if not prerelease:
+        return release
+
+    parts = re.fullmatch(r"(?P<kind>alpha|beta|rc)\.(?P<number>\d+)", prerelease)
+    if not parts:
+        raise BuildError(f"a wheel cannot have the version {version}; end it with -alpha.N, -beta.N or -rc.N")
+    return f"{release}{PRERELEASE_KINDS[parts['kind']]}{parts['number']}"
+
+
+def distribution_name() -> str:
+    return f"kr_kafka-{python_version(VERSION)}"
 
 
 def platform_tag(program: Program) -> str:
@@ -31,7 +49,7 @@ def metadata(licences: Files) -> bytes:
     fields = [
         "Metadata-Version: 2.4",
         "Name: kr-kafka",
-        f"Version: {VERSION}",
+        f"Version: {python_version(VERSION)}",
         f"Summary: {SUMMARY}",
         f"License-Expression: {LICENSE}",
         *(f"License-File: {name}" for name in licences),
@@ -39,7 +57,7 @@ def metadata(licences: Files) -> bytes:
         "Requires-Python: >=3.10",
         "Description-Content-Type: text/markdown",
     ]
-    return "\n".join([*fields, "", ""]).encode() + (ROOT / "README.md").read_bytes()
+    return "\n".join([*fields, "", ""]).encode() + readme.for_registries()
 
 
 def record_line(name: str, file: File) -> str:
@@ -48,14 +66,16 @@ def record_line(name: str, file: File) -> str:
 
 
 def build(program: Program, licences: Files, output: Path) -> Path:
-    tag, info = f"py3-none-{platform_tag(program)}", f"{NAME}.dist-info"
+    name = distribution_name()
+    tag = f"py3-none-{platform_tag(program)}"
+    info = f"{name}.dist-info"
     files = {
         **read_tree(ROOT / "packaging/python", "kr_kafka/*.py", "kr_kafka/py.typed"),
-        f"{NAME}.data/scripts/kr": program.file(),
+        f"{name}.data/scripts/kr": program.file(),
         **below(f"{info}/licenses", licences),
         f"{info}/METADATA": File(metadata(licences)),
         f"{info}/WHEEL": File(f"Wheel-Version: 1.0\nGenerator: kr\nRoot-Is-Purelib: false\nTag: {tag}\n".encode()),
         f"{info}/entry_points.txt": File(ENTRY_POINTS),
     }
-    record = "".join(record_line(name, file) for name, file in files.items()) + f"{info}/RECORD,,\n"
-    return write_zip(output / f"{NAME}-{tag}.whl", files | {f"{info}/RECORD": File(record.encode())})
+    record = "".join(record_line(path, file) for path, file in files.items()) + f"{info}/RECORD,,\n"
+    return write_zip(output / f"{name}-{tag}.whl", files | {f"{info}/RECORD": File(record.encode())})
