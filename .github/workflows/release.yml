@@ -1,5 +1,6 @@
 # Builds all packages for a tag, and attaches them to a draft release.
-# If the variable PUBLISH is `true`, it also uploads them. PyPI and npm must trust this workflow.
+# If the variable PUBLISH is `true`, one job for each registry also uploads them. Each skips what is already published,
+# so a failed job can run again. See "Releases" in CONTRIBUTING.md.
 name: Release
 
 on:
@@ -37,6 +38,7 @@ jobs:
         with:
           name: program-${{ matrix.target }}
           path: target/packages/*
+          overwrite: true
 
   packages:
     needs: program
@@ -63,6 +65,7 @@ jobs:
         with:
           name: packages
           path: target/packages/*
+          overwrite: true
 
   # An image takes its tools from the package sources of the machine, and Ubuntu has other ones for ARM.
   image:
@@ -85,6 +88,7 @@ jobs:
         with:
           name: packages-image-${{ matrix.target }}
           path: target/packages/*
+          overwrite: true
 
   release:
     needs: [packages, image]
@@ -92,54 +96,97 @@ jobs:
     permissions:
       contents: write
     steps:
+      - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:
           pattern: packages*
+          path: target/packages
           merge-multiple: true
       - run: sha256sum kr* > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --repo "$GITHUB_REPOSITORY" kr* SHA256SUMS
+        working-directory: target/packages
+      - run: packaging/publish github "$GITHUB_REF_NAME" target/packages
         env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
 
-  publish:
+  publish-pypi:
     if: vars.PUBLISH == 'true'
     needs: release
     runs-on: ubuntu-24.04
     environment: release
     permissions:
       id-token: write
-      packages: write
     steps:
       - uses: actions/download-artifact@v4
         with:
-          pattern: packages*
-          merge-multiple: true
-      - run: mkdir dist && mv ./*.whl dist
+          name: packages
+          path: target/packages
+      - run: mkdir dist && mv target/packages/*.whl dist
       - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          skip-existing: true
+
+  publish-npm:
+    if: vars.PUBLISH == 'true'
+    needs: release
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: target/packages
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      - run: npm publish ./kr-kafka-*.tgz
+      - run: packaging/publish npm "$GITHUB_REF_NAME" target/packages
+
+  publish-maven:
+    if: vars.PUBLISH == 'true' && vars.MAVEN_REPOSITORY != ''
+    needs: release
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: target/packages
+      # This also gives Maven the login for the server `github`.
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: 17
-      - name: Upload the jar to the repository in the variable MAVEN_REPOSITORY
-        if: vars.MAVEN_REPOSITORY != ''
-        run: |
-          name=kr-kafka-${GITHUB_REF_NAME#v}
-          mvn --batch-mode deploy:deploy-file -Dfile="$name.jar" -DpomFile="$name.pom" -DrepositoryId=github -Durl="$REPOSITORY"
+      - run: packaging/publish maven "$GITHUB_REF_NAME" target/packages
         env:
-          REPOSITORY: ${{ vars.MAVEN_REPOSITORY }}
+          MAVEN_REPOSITORY: ${{ vars.MAVEN_REPOSITORY }}
           GITHUB_TOKEN: ${{ github.token }}
-      - name: Upload the images under the name in the variable IMAGE
-        if: vars.IMAGE != ''
-        run: |
+
+  publish-image:
+    if: vars.PUBLISH == 'true' && vars.IMAGE != ''
+    needs: release
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: packages-image-*
+          path: target/packages
+          merge-multiple: true
+      - run: |
           podman login --username "$GITHUB_ACTOR" --password-stdin "${IMAGE%%/*}" <<<"$GITHUB_TOKEN"
-          podman manifest create images
-          for archive in kr-kafka-image-*.tar; do podman manifest add images "docker-archive:$archive"; done
-          # Testcontainers reads the tag as a version of Confluent Platform.
-          for tag in "${GITHUB_REF_NAME#v}" 8.0.0; do podman manifest push --all images "docker://$IMAGE:$tag"; done
+          packaging/publish image "$GITHUB_REF_NAME" target/packages
         env:
           IMAGE: ${{ vars.IMAGE }}
           GITHUB_TOKEN: ${{ github.token }}
