@@ -18,6 +18,7 @@ class Jar(ProjectTest):
         cls.reserved = cls.enterClassContext(socket.socket())
         cls.reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         cls.reserved.bind(("127.0.0.1", 0))
+        cls.taken = cls.enterClassContext(socket.create_server(("127.0.0.1", 0)))
         cls.project = cls.with_spring_boot(SPRING_BOOT["boot"], "*")
         cls.project.type(section("JUnit")[1][0])
 
@@ -25,13 +26,17 @@ class Jar(ProjectTest):
     def with_spring_boot(cls, version, tests):
         project = Project(cls.addClassCleanup, "jar")
         project.env["SHOP_PORT"] = str(cls.reserved.getsockname()[1])
+        project.env["TAKEN_PORT"] = str(cls.taken.getsockname()[1])
         pom = (FIXTURES / "java" / "pom.xml").read_text().replace("SPRING_BOOT", version)
         if version < "4":
             # Older releases have no starters for Kafka.
             library = "</artifactId></dependency><dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka"
             pom = re.sub("starter-kafka(-test)?", rf"starter\1{library}\1", pom)
         project.write({"pom.xml": pom.replace("KR_KAFKA", cls.jar.stem.removeprefix("kr-kafka-"))})
-        project.write({f"src/test/java/shop/{path.name}": path.read_text() for path in FIXTURES.glob(f"java/{tests}.java")})
+        for path in FIXTURES.glob(f"java/{tests}.java"):
+            code = path.read_text().replace("ports = 65535", f"ports = {project.env['TAKEN_PORT']}")
+            project.write({f"src/test/java/shop/{path.name}": code})
+        project.write({"src/test/resources/own.properties": "spring.kafka.bootstrap-servers=localhost:9092\n"})
         project.write(section("Spring")[0])
         return project
 
@@ -47,6 +52,20 @@ class Jar(ProjectTest):
 
     def test_features_and_spring_work_in_parallel_forks(self):
         self.assert_all_in(self.project.type("mvn -B test -DforkCount=2"), PASSED.format(18))
+
+    def test_taken_port_is_replaced_unless_it_is_in_the_attribute_ports(self):
+        output = self.project.type("mvn -B test -Dtest='PreferredPort*'")
+        self.assert_all_in(output, PASSED.format(4), f"port {self.project.env['TAKEN_PORT']} is in use")
+        self.assertEqual(3, output.count("warning: the cluster uses free ports"))
+
+        output = self.project.type("mvn -B test -Dtest='RejectedStart*'", fails=True)
+        self.assert_all_in(output, "Tests run: 2, Failures: 0, Errors: 2", "is in use", "message.max.bytes")
+        self.assertNotIn("uses free ports", output)
+
+    def test_system_properties_last_only_while_an_annotated_class_runs(self):
+        for project in self.project, self.with_spring_boot(SPRING_BOOT["oldest"], "ClassSequence"):
+            output = project.type("mvn -B test -Dtest='Step*' -Dsurefire.runOrder=alphabetical")
+            self.assert_all_in(output, PASSED.format(8))
 
     def test_failures_show_the_log_and_unused_rules_fail(self):
         output = self.project.type("mvn -B test -Dtest='Failing*'", fails=True)

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import kr.kafka.KrCluster;
+import kr.kafka.KrException;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.PropertyResolver;
 import org.springframework.core.io.ResourceLoader;
@@ -20,7 +21,7 @@ import org.springframework.core.io.support.PropertiesLoaderUtils;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.util.ClassUtils;
 
-/** The cluster of one {@link KrEmbeddedKafka}, with the broker object and the system properties that Spring's would have. */
+/** The cluster of one {@link KrEmbeddedKafka}, with the broker object and the properties that Spring's would have. */
 final class EmbeddedCluster {
     static final String BOOT_PROPERTY = "spring.kafka.bootstrap-servers";
     private static final String BROKERS_PROPERTY = "spring.embedded.kafka.brokers";
@@ -32,7 +33,7 @@ final class EmbeddedCluster {
     final KrCluster cluster;
     /** The {@code EmbeddedKafkaBroker}, or null without spring-kafka-test. */
     final Object broker;
-    /** System properties with the addresses of the brokers. */
+    /** Properties with the addresses of the brokers. */
     final Map<String, String> addresses = new HashMap<>();
 
     EmbeddedCluster(KrEmbeddedKafka annotation, PropertyResolver placeholders, ResourceLoader resources) {
@@ -43,14 +44,13 @@ final class EmbeddedCluster {
             warn(MINIMUM);
         }
         List<String> topics = Arrays.stream(annotation.topics()).map(placeholders::resolvePlaceholders).collect(Collectors.toList());
-        cluster = KrCluster.start(options(annotation, topics, brokerProperties(annotation, placeholders, resources)));
+        cluster = start(annotation, topics, brokerProperties(annotation, placeholders, resources));
         PORTS.addAll(ports());
         broker = isPresent(BROKER_TYPE) ? broker(topics, annotation) : null;
         String own = annotation.bootstrapServersProperty();
         String usual = System.getProperty(BROKERS_PROPERTY + ".property", BOOT_PROPERTY);
         addresses.put(own.isEmpty() ? usual : own, cluster.bootstrapServers());
         addresses.put(BROKERS_PROPERTY, cluster.bootstrapServers());
-        addresses.forEach(System::setProperty);
     }
 
     /** Returns the annotation of a test with a context, or null. Spring calls this for all tests, whatever its release. */
@@ -60,9 +60,9 @@ final class EmbeddedCluster {
             : AnnotatedElementUtils.findMergedAnnotation(test, KrEmbeddedKafka.class);
     }
 
-    /** Deletes the cluster, and the system properties unless a later cluster has replaced them. */
+    /** Deletes the cluster, and restores the system properties. */
     void close() {
-        addresses.forEach(System.getProperties()::remove);
+        SystemProperties.restoreAfterCluster(this);
         cluster.close();
         PORTS.removeAll(ports());
     }
@@ -79,7 +79,34 @@ final class EmbeddedCluster {
         return BrokerSubclass.of(type, new BrokerOperations(cluster, topics, annotation));
     }
 
-    private static String[] options(KrEmbeddedKafka annotation, List<String> topics, Map<String, String> properties) {
+    /** Starts the cluster. Ports in broker properties are a preference, and those in {@code ports} are required. */
+    private static KrCluster start(KrEmbeddedKafka annotation, List<String> topics, Map<String, String> properties) {
+        try {
+            return KrCluster.start(options(annotation, topics, properties));
+        } catch (KrException failure) {
+            boolean requiresPorts = Arrays.stream(annotation.ports()).anyMatch(port -> port != 0);
+            boolean prefersPorts = properties.containsKey("port") || properties.containsKey("listeners");
+            if (requiresPorts || !prefersPorts) {
+                throw failure;
+            }
+
+            // A check before the start would race with parallel forks. A failure with another cause happens again here.
+            Map<String, String> withFreePorts = new HashMap<>(properties);
+            useFreePorts(withFreePorts);
+            KrCluster cluster = KrCluster.start(options(annotation, topics, withFreePorts));
+            warn("the cluster uses free ports, because with those of the broker properties " + failure.getMessage());
+            return cluster;
+        }
+    }
+
+    private static void useFreePorts(Map<String, String> properties) {
+        properties.remove("port");
+        properties.remove("advertised.listeners");
+        properties.computeIfPresent("listeners", (key, value) -> value.replaceAll(":\\d+\\s*(?=,|$)", ":0"));
+    }
+
+    private static String[] options(KrEmbeddedKafka annotation, List<String> topics, Map<String, String> brokerProperties) {
+        Map<String, String> properties = new HashMap<>(brokerProperties);
         List<String> options = new ArrayList<>(List.of(annotation.args()));
         // Spring's defaults must not rule out a cluster that is given.
         boolean isGiven = System.getenv("KR_DEV_RUN") != null || options.stream().anyMatch(word -> word.startsWith("--snapshot"));
@@ -124,8 +151,7 @@ final class EmbeddedCluster {
         // Spring keeps the contexts of earlier test classes open.
         if (Arrays.stream(ports.split(",")).anyMatch(PORTS::contains)) {
             warn("the cluster of an earlier test has port " + ports + ", so this one gets a free port; add @DirtiesContext there");
-            properties.remove("advertised.listeners");
-            properties.computeIfPresent("listeners", (key, value) -> value.replaceAll(":\\d+", ":0"));
+            useFreePorts(properties);
             return "0";
         }
         return ports;

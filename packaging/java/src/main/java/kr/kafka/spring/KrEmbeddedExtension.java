@@ -22,7 +22,10 @@ import org.springframework.kafka.test.condition.EmbeddedKafkaCondition;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 import org.springframework.util.ReflectionUtils;
 
-/** Runs the cluster of {@link KrEmbeddedKafka} for a test class without a Spring context. */
+/**
+ * Runs the cluster of {@link KrEmbeddedKafka} for a test class without a Spring context. For a class with a context, it
+ * also sets and restores the system properties, because {@code @TestExecutionListeners} can remove {@link KrTestListener}.
+ */
 final class KrEmbeddedExtension
     implements ExecutionCondition, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(KrEmbeddedExtension.class);
@@ -37,6 +40,7 @@ final class KrEmbeddedExtension
             if (annotation != null) {
                 EmbeddedCluster embedded = new EmbeddedCluster(annotation, new StandardEnvironment(), new DefaultResourceLoader());
                 context.getStore(NAMESPACE).put(STARTED, embedded);
+                SystemProperties.set(context.getRequiredTestClass(), embedded);
             }
         }
         started(context).map(embedded -> embedded.broker).ifPresent(KrEmbeddedExtension::publish);
@@ -46,6 +50,11 @@ final class KrEmbeddedExtension
     @Override
     public void beforeEach(ExtensionContext context) {
         started(context).ifPresent(embedded -> embedded.cluster.beginTest());
+
+        Class<?> test = context.getRequiredTestClass();
+        if (hasSpringContext(context) && EmbeddedCluster.annotationOf(test) != null) {
+            SystemProperties.set(test, KrContextCustomizer.clusterOf(SpringExtension.getApplicationContext(context)));
+        }
     }
 
     @Override
@@ -55,6 +64,8 @@ final class KrEmbeddedExtension
 
     @Override
     public void afterAll(ExtensionContext context) {
+        SystemProperties.restoreAfterClass(context.getRequiredTestClass());
+
         EmbeddedCluster own = context.getStore(NAMESPACE).remove(STARTED, EmbeddedCluster.class);
         if (own != null) {
             own.close();

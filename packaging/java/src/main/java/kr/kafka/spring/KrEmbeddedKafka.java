@@ -27,7 +27,7 @@ public @interface KrEmbeddedKafka {
     @AliasFor("value")
     int count() default 1;
 
-    /** Port of each broker; 0 selects a free one. */
+    /** Port of each broker; 0 selects a free one. The test fails if another program has the port. */
     int[] ports() default {0};
 
     /** Number of partitions of each topic. */
@@ -36,7 +36,10 @@ public @interface KrEmbeddedKafka {
     /** Topics to create. Property placeholders are resolved. */
     String[] topics() default {};
 
-    /** Properties of the brokers, as {@code KEY=VALUE}. Unknown ones, ids and directories are skipped with a warning. */
+    /**
+     * Properties of the brokers, as {@code KEY=VALUE}. Unknown ones, ids and directories are skipped with a warning. If a
+     * port in {@code listeners} or {@code port} is in use, the cluster warns and takes a free one.
+     */
     String[] brokerProperties() default {};
 
     /** Resource with more properties of the brokers, such as {@code classpath:broker.properties}. */
