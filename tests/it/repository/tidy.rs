@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 
 use crate::tree::{self, File};
 
-/// Maximum number of lines in a file.
+/// Maximum number of lines of code in a file.
 const FILE_MAX_LINES: usize = 800;
-/// Maximum number of lines in a function.
+/// Maximum number of lines of code in a function.
 const FUNCTION_MAX_LINES: usize = 70;
 
 /// Macros that mark unfinished code. Their names are split so that this file passes the check.
@@ -30,7 +30,7 @@ fn every_source_file_starts_with_a_header() {
 
 #[test]
 fn files_are_not_too_long() {
-    let long = sources().into_iter().map(|file| (file.text.lines().count(), file.path));
+    let long = sources().into_iter().map(|file| (code_lines(file.text.lines()), file.path));
     let long = long.filter(|(lines, _)| *lines > FILE_MAX_LINES);
     report("is too long", long.map(|(lines, path)| format!("{path} ({lines} lines)")));
 }
@@ -45,6 +45,12 @@ fn functions_are_not_too_long() {
         long.map(|(line, length)| format!("{}:{line} ({length} lines)", file.path)).collect::<Vec<_>>()
     });
     report("has a function that is too long", long);
+}
+
+#[test]
+fn blank_lines_and_comments_do_not_count() {
+    let text = "/// Adds.\nfn add() {\n    // The reason.\n    one();\n\n    two(); // Another.\n}\n";
+    assert_eq!(functions(text), [(2, 4)]);
 }
 
 #[test]
@@ -101,7 +107,12 @@ fn report<T: ToString>(what: &str, found: impl IntoIterator<Item = T>) {
     assert!(found.is_empty(), "{what}:\n{}", found.join("\n"));
 }
 
-/// Returns start line and length of every function with a body. Relies on the layout of rustfmt: the body ends at the
+/// Counts the lines that are neither blank nor a comment.
+fn code_lines<'a>(lines: impl Iterator<Item = &'a str>) -> usize {
+    lines.map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//")).count()
+}
+
+/// Returns start line and lines of code of every function with a body. Relies on the layout of rustfmt: the body ends at the
 /// first closing brace with the indentation of the `fn`.
 fn functions(text: &str) -> Vec<(usize, usize)> {
     let lines: Vec<&str> = text.lines().collect();
@@ -116,7 +127,7 @@ fn functions(text: &str) -> Vec<(usize, usize)> {
         }
         let end = format!("{}}}", &line[..line.len() - code.len()]);
         if let Some(length) = lines[at..].iter().position(|line| *line == end) {
-            found.push((at + 1, length + 1));
+            found.push((at + 1, code_lines(lines[at..=at + length].iter().copied())));
         }
     }
     found

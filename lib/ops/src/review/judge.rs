@@ -1,4 +1,5 @@
-//! Lets the diagnosis judge the predicted facts, and reports what is new. So each of its rules guards every change.
+//! Lets the diagnosis judge the predicted facts, and reports what is new. The review reads brokers, topics and configs, so
+//! rules about the quorum, disks, groups and transactions do not guard a change.
 //!
 //! Partitions that stop taking writes are reported after each step. During a reassignment, brokers count the new replicas
 //! before they are in sync. So a partition with fewer replicas than `min.insync.replicas` takes writes before and after a
