@@ -488,6 +488,14 @@ impl Context {
         }
     }
 
+    /// Makes the next run of a repeated command see the brokers that have left or returned.
+    pub async fn refresh_brokers(&self) {
+        if let Some(client) = &self.client {
+            // The run itself reports a cluster that does not answer.
+            let _ = client.refresh_brokers().await;
+        }
+    }
+
     /// Starts the next poll of a command that waits. Warnings and notes of the previous poll are not printed again.
     pub fn start_poll(&mut self) {
         self.previous_messages = self.current_messages.replace(BTreeSet::new()).unwrap_or_default();

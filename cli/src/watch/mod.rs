@@ -69,8 +69,13 @@ pub(crate) async fn run(
         }
         is_first = false;
         print(&mut show, round, interval, context)?;
+
+        let pause = async {
+            tokio::time::sleep(interval).await;
+            context.refresh_brokers().await;
+        };
         tokio::select! {
-            () = tokio::time::sleep(interval) => {}
+            () = pause => {}
             () = crate::signals::interrupted() => {
                 if matches!(show, WatchOutput::Screen(_)) {
                     // Further output starts below the `^C` that the terminal shows.

@@ -69,6 +69,12 @@ impl Client {
         })
     }
 
+    /// Updates the cached list of brokers, without retries. A command that runs repeatedly calls this before each run, so
+    /// that it also asks the brokers that have returned. After an error, the old list stays.
+    pub async fn refresh_brokers(&self) -> Result<(), Error> {
+        self.refresh(Topics::Named(&[]), self.options().request_timeout).await.map(drop)
+    }
+
     /// Returns the broker that is most likely to answer at once.
     pub fn nearest_broker(&self) -> Option<NodeId> {
         let (addresses, view) = (self.addresses_to_ask(ConnectionUse::Control, None), self.view());

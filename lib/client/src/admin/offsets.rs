@@ -163,16 +163,16 @@ impl Client {
         })
     }
 
-    /// Requests the metadata of unknown topics. `partitions` must be in ascending order.
+    /// Requests the metadata of the partitions without a known leader, which may have been elected since the last request.
+    /// `partitions` must be in ascending order.
     pub(super) async fn learn_topics(&self, partitions: impl Iterator<Item = &TopicPartition>) {
-        let unknown: Vec<&str> = {
+        let mut unknown: Vec<&str> = {
             let view = self.view();
-            let is_unknown = |name: &&str| view.topic(name).is_none();
-            let mut names: Vec<&str> = partitions.map(|partition| &*partition.topic).collect();
-            names.dedup();
-            names.retain(is_unknown);
-            names
+            let leaderless = partitions.filter(|it| view.leader(&it.topic, it.partition).is_none());
+            leaderless.map(|partition| &*partition.topic).collect()
         };
+        unknown.dedup();
+
         if !unknown.is_empty() {
             // Errors appear later, when the leaders are asked.
             let _ = self.refresh(Topics::Named(&unknown), self.options().request_timeout).await;

@@ -173,6 +173,7 @@ pub async fn run(args: &CanStopArgs, context: &mut Context) -> Result<Exit, CliE
     let has_time = || args.wait.is_some_and(|wait| began.elapsed() + INTERVAL <= wait);
     loop {
         context.start_poll();
+        context.refresh_brokers().await;
         let obstacle = match check(args, context).await {
             Err(error) if error.kind == Kind::Unreachable && has_time() => error.message,
             Err(error) => return Err(error),
