@@ -36,9 +36,7 @@ impl Config {
             CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
         })?;
         if let Some(timeout) = self.timeout {
-            options.timeout = timeout;
-            options.request_timeout = options.request_timeout.min(timeout);
-            options.connect_timeout = options.connect_timeout.min(timeout);
+            options.set_timeout(timeout);
         }
         let mut of_jvm = Vec::new();
         if options.security.protocol().is_sasl() {

@@ -32,6 +32,7 @@ mod saved_plans;
 mod schema_registry;
 mod secure;
 mod selection;
+mod slow;
 mod snapshots;
 mod stalls;
 mod trace;
@@ -71,11 +72,7 @@ impl User {
 
     /// Returns the standard output of a command, which must succeed.
     fn done(&self, args: &[&str]) -> String {
-        // A starved broker can miss the few seconds that a command gives it before it changes anything.
-        let is_late =
-            |said: &str| said.contains("no broker confirms") && said.ends_with("nothing was changed\n");
-        let in_time = (0..3).map(|_| self.kr(args)).find(|output| !is_late(&text(&output.stderr)));
-        let output = in_time.unwrap_or_else(|| self.kr(args));
+        let output = self.kr(args);
         assert!(output.status.success(), "kr {args:?}: {output:?}");
         text(&output.stdout)
     }

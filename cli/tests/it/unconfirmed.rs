@@ -49,7 +49,7 @@ fn state_is_read_from_a_broker_that_is_up_to_date() {
 
 #[test]
 fn nothing_is_confirmed_if_no_broker_is_up_to_date() {
-    const REASON: &str = "no broker confirms that it is up to date";
+    const REASON: &str = "no broker confirms in time that it is up to date";
     let cluster = cluster_with_outdated(&[1, 2, 3]);
     let ran = diff(&cluster);
     assert!(ran.code == 4 && ran.stdout.is_empty() && ran.stderr.contains(REASON), "{}", ran.page());

@@ -147,11 +147,11 @@ impl Client {
         &self.inner.options
     }
 
-    /// Returns the time to wait for a response that may never arrive: `most`, but at most half of the time until the
-    /// deadline, so that later requests have time as well.
-    pub fn patience(&self, most: Duration) -> Duration {
-        let left = self.options().deadline.left();
-        left.map_or(most, |left| most.min(left / 2))
+    /// Returns the time to wait for a response that may never arrive: `usual`, or more if the user has set a long timeout.
+    /// It is at most half of the time until the deadline, so that later requests have time as well.
+    pub fn patience(&self, usual: Duration) -> Duration {
+        let options = self.options();
+        options.deadline.limit_to_half(options.lengthened(usual))
     }
 
     /// Records that a broker has just failed, so that others are asked first.

@@ -175,9 +175,10 @@ impl Transport {
         self.time_limit_within(MAX_TIMEOUT)
     }
 
-    /// Returns the time limit of a call that starts now, and may take at most this long.
+    /// Returns the time limit of a call that starts now, and may take at most this long unless the user has set a long
+    /// timeout.
     pub(crate) fn time_limit_within(&self, longest: Duration) -> TimeLimit {
-        let total = self.options.timeout.min(longest);
+        let total = self.options.timeout.min(self.options.lengthened(longest));
         TimeLimit { end: Instant::now() + self.options.deadline.limit(total), total }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use kr_client::ErrorClass;
 use kr_client::versions::Feature;
+use kr_ops::cluster::unconfirmed::{SLOW_OR_BROKEN, no_controller_within};
 use tokio::time::timeout;
 
 use crate::commands::prelude::*;
@@ -93,14 +94,15 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let topics = client.list_topics().await?;
     // In KRaft mode, brokers return a random broker as the controller. Only the quorum knows its leader.
     let mut failures = Vec::new();
-    let quorum = timeout(client.patience(CONTROLLER_WAIT), client.describe_quorum()).await;
+    let wait = client.patience(CONTROLLER_WAIT);
+    let quorum = timeout(wait, client.describe_quorum()).await;
     let controller = match quorum {
         Ok(Ok(quorum)) => quorum.leader,
         Ok(Err(kr_client::Error::Unsupported { .. })) => cluster.controller,
         Ok(Err(error)) if error.class() == ErrorClass::Denied => None,
         Ok(Err(error)) => return Err(error.into()),
         Err(_) => {
-            failures.push(no_controller());
+            failures.push(no_controller(wait));
             None
         }
     };
@@ -118,7 +120,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     context.show(&Report { failures, ..Report::of(vec![info]) })
 }
 
-fn no_controller() -> Failure {
-    let failure = Failure::new(ErrorClass::TimedOut.name(), "quorum", "no controller answers");
-    Failure { kind: Kind::Unreachable, ..failure.hint("see `kr doctor`") }
+fn no_controller(wait: Duration) -> Failure {
+    let failure = Failure::new(ErrorClass::TimedOut.name(), "quorum", no_controller_within(wait));
+    Failure { kind: Kind::Unreachable, ..failure.hint(SLOW_OR_BROKEN) }
 }

@@ -152,7 +152,8 @@ pub(super) fn logs(names: &[String]) -> Result<Option<Logs>, CliError> {
 
 /// Queries a ZooKeeper server. If it does not respond, the result has no version.
 async fn ask(address: String, context: &mut Context) -> Result<ZkServer, CliError> {
-    let answer = ZkServer::ask(&address, &context.tunnel()?, ZK_TIMEOUT).await;
+    let wait = context.global.timeout.unwrap_or(ZK_TIMEOUT);
+    let answer = ZkServer::ask(&address, &context.tunnel()?, wait).await;
     Ok(answer.unwrap_or_else(|error| {
         context.warn(&format!("warning: cannot query ZooKeeper at {address}: {}", with_causes(&error)));
         ZkServer { address, ..ZkServer::default() }

@@ -28,7 +28,7 @@ pub(super) async fn versions(client: &Client, nodes: Vec<(Option<NodeId>, Addres
         let client = client.clone();
         asked.spawn(async move {
             let asking = client.node_versions_now(Route::At(&address));
-            let response = tokio::time::timeout(NODE_WAIT, asking).await;
+            let response = tokio::time::timeout(client.patience(NODE_WAIT), asking).await;
             let is_refusing = matches!(&response, Ok(Err(error)) if error.class() == ErrorClass::Denied);
             let seen = match response {
                 Ok(Ok(versions)) => Ok(node(id, &address, &versions)),

@@ -87,8 +87,10 @@ impl RunbookArgs {
             return Ok(voters);
         }
         let Some(client) = metadata.client(context)? else { return Ok(Vec::new()) };
-        let quorum =
-            tokio::time::timeout(NODE_WAIT, client.describe_quorum()).await.ok().and_then(Result::ok);
+        let quorum = tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum())
+            .await
+            .ok()
+            .and_then(Result::ok);
         let running = quorum.into_iter().flat_map(|quorum| quorum.nodes).filter_map(|node| {
             let (_, address) = node.listeners.into_iter().next()?;
             Some(Voter { id: node.id.0, host: address.host, port: address.port })

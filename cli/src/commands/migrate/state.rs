@@ -309,7 +309,7 @@ async fn controllers(client: &Client) -> (Quorum, Vec<Node>) {
         let refusing = nodes.iter().find(|node| node.is_refusing);
         seen.refusal = refusing.and_then(|node| node.seen.as_ref().err()).map(|why| refused(why));
     } else {
-        match tokio::time::timeout(NODE_WAIT, client.describe_quorum()).await {
+        match tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum()).await {
             Ok(Ok(quorum)) => {
                 seen.leader = quorum.leader.map(|id| id.0);
                 seen.epoch = quorum.leader_epoch.map(|epoch| epoch.0);

@@ -112,6 +112,7 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
     let (wants, intents) = mpsc::unbounded_channel();
     // Sending cannot fail, because the poller runs until this function ends.
     let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
+    let second_try = options.client.lengthened(SECOND_TRY);
     let poller = tokio::spawn(poller::run(options, intents, sender));
     let mut cluster = ClusterState::default();
     let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
@@ -132,7 +133,7 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
                     quorum_failure = Some(error.clone());
                 }
                 failure = Some(error);
-                grace.get_or_insert(Instant::now() + SECOND_TRY);
+                grace.get_or_insert(Instant::now() + second_try);
             }
             Ok(Some(_)) => {}
             Ok(None) | Err(_) => break,

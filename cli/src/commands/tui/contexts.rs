@@ -102,8 +102,9 @@ impl Contexts for ConfiguredContexts {
         let access = self.open(name).map_err(|error| describe(&error))?;
         let mut options = access.client.clone();
         options.logins.allow_retry();
-        options.connect_timeout = options.connect_timeout.min(CONNECT_WAIT);
-        options.request_timeout = options.request_timeout.min(CONNECT_WAIT);
+        let wait = options.lengthened(CONNECT_WAIT);
+        options.connect_timeout = options.connect_timeout.min(wait);
+        options.request_timeout = options.request_timeout.min(wait);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
         let connected = runtime.block_on(async { Client::connect(options).await.map(drop) });

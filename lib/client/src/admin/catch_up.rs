@@ -10,6 +10,7 @@ use kr_wire::ids::Offset;
 use tokio::time::{sleep, timeout};
 
 use super::QuorumStatus;
+use super::visibility::Outdated;
 use crate::error::{Error, ErrorClass};
 use crate::metadata_request::Topics;
 use crate::options::Address;
@@ -50,9 +51,13 @@ impl Client {
     pub fn catch_up<'a>(&'a self, routes: &'a [Route<'a>]) -> BoxFuture<'a, bool> {
         Box::pin(async move {
             let selected = timeout(self.patience(SEARCH_WITHIN), self.select_current_broker()).await;
-            let selected = selected.ok().flatten();
-            self.set_outdated(selected.is_none());
-            let Some(Some(committed)) = selected else { return false };
+            self.set_outdated(match selected {
+                Ok(Some(_)) => None,
+                Ok(None) => Some(Outdated::Failed),
+                Err(_) => Some(Outdated::Late),
+            });
+
+            let Ok(Some(Some(committed))) = selected else { return false };
             for route in routes.iter().filter(|route| **route != Route::Any) {
                 if !self.has_applied(*route, committed).await {
                     return false;
@@ -62,7 +67,7 @@ impl Client {
         })
     }
 
-    /// Waits up to 2 s until a broker has applied the metadata below an offset. Returns false if it has not, or if it does
+    /// Waits briefly until a broker has applied the metadata below an offset. Returns false if it has not, or if it does
     /// not answer. A broker that does not report its progress counts as up to date.
     pub fn has_applied<'a>(&'a self, route: Route<'a>, committed: Offset) -> BoxFuture<'a, bool> {
         Box::pin(async move {

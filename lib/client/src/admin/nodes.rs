@@ -145,13 +145,14 @@ impl Client {
             }
             None
         };
-        tokio::time::timeout(CONTROLLER_WAIT, answered).await.ok().flatten()
+        tokio::time::timeout(self.patience(CONTROLLER_WAIT), answered).await.ok().flatten()
     }
 
     /// Returns the registered controllers as reported by one controller, without retries.
     pub async fn controllers_at(&self, address: &Address) -> Result<Vec<ClusterNode>, Error> {
         let build = |_| DescribeClusterRequest::default().with_endpoint_type(CONTROLLERS);
-        let answer = self.once(Route::At(address), ConnectionUse::Control, CONTROLLER_WAIT, build).await?;
+        let wait = self.patience(CONTROLLER_WAIT);
+        let answer = self.once(Route::At(address), ConnectionUse::Control, wait, build).await?;
         let response = answer.response;
         check_code("list the controllers", response.error_code, response.error_message.as_ref())?;
         Ok(response.brokers.iter().filter_map(|node| cluster_node(node, false)).collect())
@@ -168,8 +169,8 @@ impl Client {
             };
             let (client, id) = (self.clone(), node.id);
             Some(async move {
-                let answered =
-                    tokio::time::timeout(CONTROLLER_WAIT, client.node_versions(Route::At(&address))).await;
+                let wait = client.patience(CONTROLLER_WAIT);
+                let answered = tokio::time::timeout(wait, client.node_versions(Route::At(&address))).await;
                 (id, answered.ok().and_then(Result::ok).map(|versions| versions.features))
             })
         });

@@ -94,6 +94,15 @@ impl fmt::Display for Hidden {
     }
 }
 
+/// Reason why no broker is known to be up to date.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Outdated {
+    /// The check has failed on every broker.
+    Failed,
+    /// No check has ended in time.
+    Late,
+}
+
 /// Reason why resources of one type may be hidden.
 #[derive(Clone, Debug)]
 struct Gap {
@@ -128,7 +137,7 @@ pub(crate) struct Visibility {
     /// First reason for each subject that could not be read for another reason than a right.
     unread: BTreeMap<&'static str, String>,
     /// True if the last search for a broker that is up to date has failed.
-    is_outdated: bool,
+    outdated: Option<Outdated>,
 }
 
 /// Name to ask a broker for, and the resources that it stands for.
@@ -180,13 +189,16 @@ impl Client {
     /// Returns the reason to doubt all data that brokers report, if the last [`Client::catch_up`] found no broker that is up
     /// to date. Sends no request.
     pub fn outdated(&self) -> Option<Hidden> {
-        let reason = "no broker confirms that it is up to date with the controllers";
-        let hidden = || Hidden { subject: "recent changes", needs: None, reason: reason.to_owned() };
-        self.visibility().is_outdated.then(hidden)
+        let when = match self.visibility().outdated? {
+            Outdated::Failed => "",
+            Outdated::Late => " in time",
+        };
+        let reason = format!("no broker confirms{when} that it is up to date with the controllers");
+        Some(Hidden { subject: "recent changes", needs: None, reason })
     }
 
-    pub(super) fn set_outdated(&self, is_outdated: bool) {
-        self.visibility().is_outdated = is_outdated;
+    pub(super) fn set_outdated(&self, outdated: Option<Outdated>) {
+        self.visibility().outdated = outdated;
     }
 
     /// Records that data could not be read. `subject` names it, as a plural noun.

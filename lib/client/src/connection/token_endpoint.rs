@@ -164,7 +164,11 @@ pub async fn request_token(endpoint: &Endpoint, options: &Options) -> Result<Tok
         }
         send_request(endpoint, options).await
     };
-    timeout(LIMIT, attempts).await.unwrap_or_else(|_| Err(unavailable(format!("no token within {LIMIT:?}"))))
+
+    let limit = options.lengthened(LIMIT);
+    timeout(limit, attempts)
+        .await
+        .unwrap_or_else(|_| Err(unavailable(format!("no token within {limit:.0?}"))))
 }
 
 async fn send_request(endpoint: &Endpoint, options: &Options) -> Result<Token, TokenError> {

@@ -29,6 +29,11 @@ impl Deadline {
         self.left().map_or(wait, |left| wait.min(left.max(MIN_WAIT)))
     }
 
+    /// Limits a duration to half of the remaining time.
+    pub fn limit_to_half(&self, wait: Duration) -> Duration {
+        self.left().map_or(wait, |left| wait.min(left / 2))
+    }
+
     /// Postpones the deadline by time that was not spent waiting for the cluster.
     pub fn extend(&self, by: Duration) {
         let mut end = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -37,6 +37,19 @@ pub use security::Security;
 pub use tunnel::Tunnel;
 pub use value::OptionsError;
 
+/// Default of [`Options::request_timeout`].
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Default of [`Options::connect_timeout`].
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Number of slow responses in a row that fit into the user's timeout. A change needs three: a check that the broker is
+/// up to date, the current state, and the change itself.
+const SLOW_RESPONSES: u32 = 3;
+
+/// Time after which Kafka's own clients give up on a response (the default of `request.timeout.ms`).
+const KAFKA_REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// Options of a client. Kafka's defaults apply unless there is a reason against them.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -67,6 +80,9 @@ pub struct Options {
     pub request_timeout: Duration,
     /// `socket.connection.setup.timeout.ms`.
     pub connect_timeout: Duration,
+    /// Time that every response gets, also where the client usually gives up sooner. Zero unless the user has set a
+    /// timeout ([`Options::set_timeout`]).
+    pub least_wait: Duration,
     /// `max.request.size`: maximum size of a Produce request in bytes, if there is one.
     pub request_max_bytes: Option<usize>,
     /// `retry.backoff.ms`: pause before the first retry. Doubles up to [`Options::retry_backoff_max`].
@@ -97,8 +113,9 @@ impl Default for Options {
             registry: RegistryOptions::default(),
             timeout: Duration::from_secs(30),
             deadline: Deadline::default(),
-            request_timeout: Duration::from_secs(10),
-            connect_timeout: Duration::from_secs(5),
+            request_timeout: REQUEST_TIMEOUT,
+            connect_timeout: CONNECT_TIMEOUT,
+            least_wait: Duration::ZERO,
             request_max_bytes: None,
             retry_backoff: Duration::from_millis(50),
             retry_backoff_max: Duration::from_secs(1),
@@ -116,6 +133,29 @@ impl Options {
         Self { guard: Arc::new(Guard::open()), ..Self::default() }
     }
 
+    /// Applies the timeout that the user has chosen. No wait is longer, and every response gets a third of it, up to 30 s
+    /// or a longer `request.timeout.ms`. Properties that shorten a wait stay in force.
+    pub fn set_timeout(&mut self, timeout: Duration) {
+        let longest = KAFKA_REQUEST_TIMEOUT.max(self.request_timeout);
+        self.timeout = timeout;
+        self.least_wait = (timeout / SLOW_RESPONSES).min(longest);
+
+        if self.request_timeout == REQUEST_TIMEOUT {
+            self.request_timeout = self.lengthened(REQUEST_TIMEOUT);
+        }
+        if self.connect_timeout == CONNECT_TIMEOUT {
+            self.connect_timeout = self.lengthened(CONNECT_TIMEOUT);
+        }
+
+        self.request_timeout = self.request_timeout.min(timeout);
+        self.connect_timeout = self.connect_timeout.min(timeout);
+    }
+
+    /// Returns the usual time to wait for a response, or more if the user has set a long timeout.
+    pub fn lengthened(&self, usual: Duration) -> Duration {
+        usual.max(self.least_wait)
+    }
+
     /// Replaces the bootstrap servers.
     pub fn set_bootstrap<T: AsRef<str>>(&mut self, servers: &[T]) -> Result<(), OptionsError> {
         let addresses: Result<Vec<Address>, _> = servers
@@ -127,5 +167,32 @@ impl Options {
             .collect();
         self.bootstrap = addresses?;
         if self.bootstrap.is_empty() { Err(OptionsError::NoBroker) } else { Ok(()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the seconds for a request, for a connection, and for a wait that is usually 2 s.
+    fn waits(mut options: Options, timeout_s: u64) -> [u64; 3] {
+        options.set_timeout(Duration::from_secs(timeout_s));
+        let short_wait = options.lengthened(Duration::from_secs(2));
+        [options.request_timeout, options.connect_timeout, short_wait].map(|wait| wait.as_secs())
+    }
+
+    #[test]
+    fn long_timeout_lengthens_every_wait_up_to_kafkas_request_timeout() {
+        assert_eq!(waits(Options::default(), 3), [3, 3, 2]);
+        assert_eq!(waits(Options::default(), 18), [10, 6, 6]);
+        assert_eq!(waits(Options::default(), 60), [20, 20, 20]);
+        assert_eq!(waits(Options::default(), 600), [30, 30, 30]);
+    }
+
+    #[test]
+    fn request_timeout_of_the_user_stays_in_force() {
+        let with = |seconds| Options { request_timeout: Duration::from_secs(seconds), ..Options::default() };
+        assert_eq!(waits(with(1), 60), [1, 20, 20]);
+        assert_eq!(waits(with(90), 600), [90, 90, 90]);
     }
 }

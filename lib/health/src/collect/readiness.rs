@@ -95,7 +95,9 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
     let mut known = Vec::new();
     for id in brokers {
         let wanted = names.as_ref().map_or(Topics::All, |names| Topics::Named(names));
-        let Ok(Ok(answer)) = timeout(NODE_WAIT, client.metadata_bytes(Route::Broker(id), wanted)).await
+        let Ok(Ok(answer)) =
+            timeout(client.options().lengthened(NODE_WAIT), client.metadata_bytes(Route::Broker(id), wanted))
+                .await
         else {
             return Some(format!("broker {id} does not answer"));
         };

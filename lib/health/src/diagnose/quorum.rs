@@ -62,6 +62,12 @@ fn without_leader(facts: &Facts) -> Cause {
     let (ids, has_majority) =
         (comma_separated(&down), probes.iter().filter(|probe| runs(probe)).count() * 2 > probes.len());
     let (title, next) = match down.len() {
+        // Silence does not show that there is no leader.
+        _ if has_majority && facts.silent_quorum.is_some() => (
+            "the quorum does not answer in time, although a majority of controllers runs".to_owned(),
+            "allow more time with --timeout, or check the network between the controllers and their logs"
+                .to_owned(),
+        ),
         _ if has_majority => (
             "the quorum has no leader, although a majority of controllers runs".to_owned(),
             "check the network between the controllers, and their logs".to_owned(),
@@ -81,7 +87,7 @@ fn without_leader(facts: &Facts) -> Cause {
     };
     let doubt = match () {
         () if has_majority => Some(
-            "the nodes cannot reach each other, or a voter has lost its disk and with it its vote".to_owned(),
+            "the controllers are slow or cannot reach each other, or a voter has lost its disk and with it its vote".to_owned(),
         ),
         () if probes.is_empty() => facts.silent_quorum.clone(),
         () => (!can_reach).then(|| "the controllers may also be closed to this machine".to_owned()),

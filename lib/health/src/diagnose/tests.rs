@@ -135,7 +135,10 @@ fn controllers_behind_a_firewall_are_not_called_down() {
     for (processes, title) in [
         ([Down, NoRoute, Running], "the quorum is lost: controllers 7,8 do not answer"),
         ([NoRoute, NoRoute, NoRoute], "the controller quorum does not answer"),
-        ([Down, Running, Running], "the quorum has no leader, although a majority of controllers runs"),
+        (
+            [Down, Running, Running],
+            "the quorum does not answer in time, although a majority of controllers runs",
+        ),
     ] {
         let mut facts = Facts { quorum: None, silent_quorum: Some("no answer".to_owned()), ..healthy() };
         let probe = |(id, process)| VoterProbe { id: Some(NodeId(id)), address: String::new(), process };

@@ -206,7 +206,11 @@ impl GroupRequest {
         }
         let mut borrowed: Vec<&mut GroupObservation> = observations.iter_mut().collect();
         // Without the timestamps, the time lag is a lower bound.
-        let _ = timeout(RECORDS_WAIT, collect::read_next_records(client, &mut borrowed, RECORDS)).await;
+        let _ = timeout(
+            client.patience(RECORDS_WAIT),
+            collect::read_next_records(client, &mut borrowed, RECORDS),
+        )
+        .await;
         let judge = |seen: GroupObservation| {
             let evidence = histories.entry(seen.group.id.as_str().into()).or_default().add(seen);
             GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }

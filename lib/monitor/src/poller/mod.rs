@@ -72,11 +72,11 @@ pub use command::{DataRequest, PollerCommand};
 /// Maximum number of responses that wait to be processed.
 const ANSWERS: usize = 256;
 
-/// Maximum time for one request. Polls repeat, so longer waits do not help.
+/// Maximum time for one request, unless the user has set a long timeout. It is short, because polls repeat.
 pub const REQUEST_WAIT: Duration = Duration::from_secs(3);
 
-/// Maximum time for one poll with all its requests.
-const POLL_TIMEOUT: Duration = Duration::from_secs(6);
+/// Maximum time for one poll with all its requests, as a multiple of the time for one.
+const WAITS_PER_POLL: u32 = 2;
 
 /// Pauses between attempts to find the cluster.
 const CONNECT_PAUSES: [Duration; 3] =
@@ -122,9 +122,11 @@ pub async fn run(
     let meter = RequestMeter::default();
     let mut client_options = options.client.clone();
     client_options.tap = Some(meter.tap());
-    client_options.timeout = client_options.timeout.min(POLL_TIMEOUT);
-    client_options.request_timeout = client_options.request_timeout.min(REQUEST_WAIT);
-    client_options.connect_timeout = client_options.connect_timeout.min(REQUEST_WAIT);
+    let request_wait = client_options.lengthened(REQUEST_WAIT);
+    client_options.timeout = client_options.timeout.min(request_wait * WAITS_PER_POLL);
+    client_options.request_timeout = client_options.request_timeout.min(request_wait);
+    client_options.connect_timeout = client_options.connect_timeout.min(request_wait);
+
     let Some((client, focus)) = connect(&client_options, &options.adviser, &mut intents, &sender).await
     else {
         return;

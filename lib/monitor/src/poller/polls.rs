@@ -174,7 +174,7 @@ async fn run_job(
                 Some(address) => {
                     let is_here = matches!(address.host.as_str(), "127.0.0.1" | "::1" | "localhost");
                     let wait = if is_here { REACH_WAIT_HERE } else { REACH_WAIT };
-                    requests::test_connection(client, &address, wait).await
+                    requests::test_connection(client, &address, client.patience(wait)).await
                 }
                 None => {
                     crate::snapshot::Reachability::Failed("the cluster does not report the address".into())

@@ -181,9 +181,10 @@ pub async fn ends(
     for ((kind, id), partitions) in questions.into_iter().filter(|((_, id), _)| !silent.contains(id)) {
         let client = client.clone();
         asked.spawn(async move {
+            let wait = client.patience(ENDS_WAIT);
             let found = match kind {
-                OffsetKind::End => timeout(ENDS_WAIT, client.offsets_of_replica(id, &partitions)).await,
-                _ => timeout(ENDS_WAIT, client.offsets_at_leader(id, &partitions)).await,
+                OffsetKind::End => timeout(wait, client.offsets_of_replica(id, &partitions)).await,
+                _ => timeout(wait, client.offsets_at_leader(id, &partitions)).await,
             };
             ((kind, id), found.map(convert::offsets).unwrap_or_default())
         });

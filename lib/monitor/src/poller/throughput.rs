@@ -38,7 +38,7 @@ pub(super) async fn logs(
     let mut asked = JoinSet::new();
     for (leader, partitions) in led {
         let logs = logs_at(client.clone(), leader, partitions, request.sizes_denied.clone());
-        asked.spawn(timeout(BROKER_WAIT, logs));
+        asked.spawn(timeout(client.patience(BROKER_WAIT), logs));
     }
     let mut found = BTreeMap::new();
     while let Some(answer) = asked.join_next().await {
@@ -63,7 +63,7 @@ async fn learn_partitions(client: &Client, mut topics: Vec<&TopicColumns>) {
     if !topics.is_empty() {
         let names: Vec<&str> = topics.iter().map(|topic| &*topic.name).collect();
         // After a failure, the sizes are reported as unknown.
-        let _ = timeout(BROKER_WAIT, client.describe_topics(&names)).await;
+        let _ = timeout(client.patience(BROKER_WAIT), client.describe_topics(&names)).await;
     }
 }
 

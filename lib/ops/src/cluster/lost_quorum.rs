@@ -20,7 +20,7 @@ pub async fn explaining<T>(
     let mut voters = Vec::new();
     // No time would be left after the request.
     let probe = async {
-        tokio::time::sleep(client.patience(ASKED_AFTER)).await;
+        tokio::time::sleep(client.options().deadline.limit_to_half(ASKED_AFTER)).await;
         voters = probe_voters(client).await;
         std::future::pending().await
     };

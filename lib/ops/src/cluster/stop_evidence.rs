@@ -126,8 +126,7 @@ impl Evidence {
                 self.gaps.push(Failure::of("quorum", &error))
             }
             _ => {
-                let message =
-                    "no controller answers: the quorum is unknown, and in-sync replicas may be outdated";
+                let message = "no controller answers in time: the quorum is unknown, and in-sync replicas may be outdated";
                 self.gaps.push(no_answer("quorum", message.to_owned()));
             }
         }
@@ -175,7 +174,7 @@ async fn confirmed_quorum(
     client: &Client,
     stopped: &BTreeSet<NodeId>,
 ) -> Option<Result<ConfirmedQuorum, Error>> {
-    let end = Instant::now() + VOTERS_WAIT;
+    let end = Instant::now() + client.patience(VOTERS_WAIT);
     let mut began_ms: Option<i64> = None;
     loop {
         let status = match timeout(client.patience(NODE_WAIT), client.describe_quorum()).await.ok()? {

@@ -27,6 +27,10 @@ const BEHIND: i64 = 1000;
 /// 500 ms late that a record is committed.
 const IN_TRANSIT: i64 = 2;
 
+/// Hint for a response that has not arrived. The client cannot tell if it would have.
+pub const SLOW_OR_BROKEN: &str =
+    "if the cluster is only slow, allow more time with --timeout; otherwise see `kr doctor`";
+
 /// Reason why a broker has not answered.
 #[derive(Debug)]
 pub struct Unanswered {
@@ -55,7 +59,7 @@ pub async fn doubts(client: &Client) -> Vec<Failure> {
 
 /// Returns the failure of a command that confirms a state, if [`Client::catch_up`] found no broker that is up to date.
 pub fn outdated(client: &Client) -> Option<Failure> {
-    let failure = unconfirmed_failure("quorum", client.outdated()?.to_string());
+    let failure = unconfirmed_failure("quorum", client.outdated()?.to_string()).hint(SLOW_OR_BROKEN);
     Some(Failure { kind: Kind::Unreachable, ..failure })
 }
 
@@ -69,7 +73,8 @@ pub async fn without_controller(client: &Client) -> Option<Failure> {
             _ => Ok((client.describe_quorum().await?, None)),
         }
     };
-    match timeout(client.patience(CONTROLLER_WAIT), quorum).await {
+    let wait = client.patience(CONTROLLER_WAIT);
+    match timeout(wait, quorum).await {
         Ok(Ok((quorum, early))) if quorum.leader.is_some() => {
             let settled = Offset(quorum.high_watermark?.0.saturating_sub(IN_TRANSIT));
             let message = "the broker that answered lags behind the controllers: its data may be outdated";
@@ -82,10 +87,9 @@ pub async fn without_controller(client: &Client) -> Option<Failure> {
         }
         _ => {}
     }
-    Some(unconfirmed_failure(
-        "quorum",
-        "no controller answers: leaders and in-sync replicas may be outdated".to_owned(),
-    ))
+
+    let message = format!("{}: leaders and in-sync replicas may be outdated", no_controller_within(wait));
+    Some(unconfirmed_failure("quorum", message).hint(SLOW_OR_BROKEN))
 }
 
 fn unconfirmed_failure(target: impl Into<String>, message: String) -> Failure {
@@ -124,6 +128,11 @@ pub async fn versions(
 /// Formats a timeout with a precision of a tenth of a second.
 pub fn no_answer_within(wait: Duration) -> String {
     format!("no answer within {:.1} s", wait.as_secs_f32())
+}
+
+/// Returns the message for a request to the active controller that was not answered in this time.
+pub fn no_controller_within(wait: Duration) -> String {
+    format!("no controller answers within {:.1} s", wait.as_secs_f32())
 }
 
 /// Sends a simple request to every broker and to the controller.

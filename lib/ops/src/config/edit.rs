@@ -186,7 +186,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
         if differing.is_empty() {
             return;
         }
-        if began.elapsed() >= SHOWN_WITHIN {
+        if began.elapsed() >= client.options().lengthened(SHOWN_WITHIN) {
             observer.warn(format!("the change was accepted, but the cluster reports another value for {}: someone else changed it, \
         or a broker is behind",
                 differing.join(", ")

@@ -9,6 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{ConfigTarget, Listing, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
+use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
@@ -131,11 +132,18 @@ impl Reading {
                 self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
             }
             Ok(Err(error)) => self.facts.silent_quorum = Some(with_causes(&error)),
+            Err(_) if has_committed_since(client, &versions).await => {
+                let message = format!("the active controller works, but is slow: {}", no_answer_within(wait));
+                let late = silent("quorum", &message).hint("allow more time with --timeout");
+                self.gaps.add(&[Data::Quorum], late);
+            }
             Err(_) => self.facts.silent_quorum = Some(no_answer_within(wait)),
         }
         if self.facts.silent_quorum.is_some() {
-            self.gaps.add(&[Data::Quorum, Data::Reassignments], silent("quorum", "no controller answers"));
+            let failure = silent("quorum", &unconfirmed::no_controller_within(wait));
+            self.gaps.add(&[Data::Quorum, Data::Reassignments], failure);
         }
+
         for (broker, answer) in versions {
             match answer {
                 Ok(versions) => drop(self.facts.features.insert(broker, versions.features)),
@@ -147,6 +155,22 @@ impl Reading {
             }
         }
     }
+}
+
+/// Returns true if new metadata keeps reaching the brokers, which needs a quorum with a leader. An idle controller commits
+/// a record every 500 ms (`metadata.max.idle.interval.ms`).
+async fn has_committed_since(
+    client: &Client,
+    earlier: &BTreeMap<NodeId, Result<NodeVersions, Unanswered>>,
+) -> bool {
+    let newest = |answers: &BTreeMap<NodeId, Result<NodeVersions, Unanswered>>| {
+        answers.values().flatten().filter_map(NodeVersions::applied_offset).max()
+    };
+    let Some(before) = newest(earlier) else { return false };
+
+    let answering = earlier.iter().filter(|(_, answer)| answer.is_ok()).map(|(id, _)| *id);
+    let later = unconfirmed::versions(client, answering, client.patience(NODE_TIMEOUT)).await;
+    newest(&later) > Some(before)
 }
 
 /// Requests the reassignments, which only the controller knows.

@@ -267,18 +267,20 @@ fn are_topics(one: &ConfigTarget, other: &ConfigTarget) -> bool {
 
 /// Waits for a request about these resources. Returns the result of each, with errors as text.
 async fn results_of<T>(
+    client: &Client,
     targets: Vec<ConfigTarget>,
     request: impl Future<Output = Result<ConfigResult<T>, kr_client::Error>>,
 ) -> Vec<(ConfigTarget, Result<T, String>)> {
     let is_broker = matches!(targets.as_slice(), [ConfigTarget::Broker(_)]);
-    let answered = if is_broker { timeout(BROKER_TIMEOUT, request).await } else { Ok(request.await) };
+    let wait = client.options().lengthened(BROKER_TIMEOUT);
+    let answered = if is_broker { timeout(wait, request).await } else { Ok(request.await) };
     let why = match answered {
         Ok(Ok(results)) => {
             let as_text = |error: kr_client::Error| error.to_string();
             return results.into_iter().map(|(target, result)| (target, result.map_err(as_text))).collect();
         }
         Ok(Err(error)) => error.to_string(),
-        Err(_) => format!("no answer within {BROKER_TIMEOUT:?}"),
+        Err(_) => format!("no answer within {wait:.0?}"),
     };
     targets.into_iter().map(|target| (target, Err(why.clone()))).collect()
 }
@@ -291,7 +293,7 @@ async fn describe(
     let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
     let mut described = Vec::new();
     for part in targets.chunk_by(are_topics) {
-        described.extend(results_of(part.to_vec(), client.describe_all_configs(part, detail)).await);
+        described.extend(results_of(client, part.to_vec(), client.describe_all_configs(part, detail)).await);
     }
     described
 }
@@ -308,7 +310,7 @@ async fn apply(
     let mut left = Vec::new();
     for part in changes.chunk_by(|(one, _), (other, _)| are_topics(one, other)) {
         let targets = part.iter().map(|(target, _)| target.clone()).collect();
-        for (target, result) in results_of(targets, client.alter_configs(part, false)).await {
+        for (target, result) in results_of(client, targets, client.alter_configs(part, false)).await {
             if let Err(why) = result {
                 observer.warn(format!("cannot set the throttle of {target}: {why}"));
                 left.push(target.to_string());

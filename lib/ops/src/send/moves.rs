@@ -276,7 +276,7 @@ impl PlanExecution<'_> {
     async fn shown(&self, wave: &[&Move]) -> Result<Vec<Option<Vec<NodeId>>>, OpsError> {
         let mut names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
         names.dedup();
-        let deadline = Instant::now() + SHOWN_WITHIN;
+        let deadline = Instant::now() + self.client.options().lengthened(SHOWN_WITHIN);
         loop {
             let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect();
             let replicas = |change: &&Move| {

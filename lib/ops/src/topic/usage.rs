@@ -98,11 +98,11 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
     let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
     let all: BTreeSet<TopicPartition> = partitions.iter().cloned().collect();
     let (ends, bytes, groups, writes, producers) = tokio::join!(
-        with_timeout(Ends::of(client, &partitions)),
-        with_timeout(ReplicaBytes::of(client, topics)),
+        with_timeout(client, Ends::of(client, &partitions)),
+        with_timeout(client, ReplicaBytes::of(client, topics)),
         known_readers(client, &names),
-        with_timeout(last_writes(client, &partitions)),
-        with_timeout(client.describe_producers(&all, None)),
+        with_timeout(client, last_writes(client, &partitions)),
+        with_timeout(client, client.describe_producers(&all, None)),
     );
     let (readers, knows_all_groups) = groups;
     let groups = groups_by_topic(&readers);
@@ -136,14 +136,14 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
 /// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from
 /// this user or cannot be described may read them too.
 pub async fn known_readers(client: &Client, topics: &[&str]) -> (Vec<Reader>, bool) {
-    let Some(Ok((readers, failed))) = with_timeout(readers(client, topics)).await else {
+    let Some(Ok((readers, failed))) = with_timeout(client, readers(client, topics)).await else {
         return (Vec::new(), false);
     };
     (readers, failed.is_empty() && client.hidden(Listing::Groups).await.is_none())
 }
 
-async fn with_timeout<T>(question: impl Future<Output = T>) -> Option<T> {
-    tokio::time::timeout(REQUEST_TIMEOUT, question).await.ok()
+async fn with_timeout<T>(client: &Client, question: impl Future<Output = T>) -> Option<T> {
+    tokio::time::timeout(client.patience(REQUEST_TIMEOUT), question).await.ok()
 }
 
 /// Returns the ids of the groups that read each topic.
