@@ -41,10 +41,12 @@ pub struct GlobalArgs {
 
     /// File of Kafka client properties, with the names of Java or librdkafka
     #[arg(long = "command-config", value_name = "FILE", global = true)]
+    #[arg(aliases = ["producer.config", "consumer.config"])]
     pub command_config: Option<PathBuf>,
 
-    /// Set a Kafka client property; may be repeated
+    /// Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     #[arg(short = 'X', long = "property", value_name = "KEY=VALUE", global = true)]
+    #[arg(aliases = ["command-property", "producer-property", "consumer-property", "reader-property", "formatter-property"])]
     pub properties: Vec<String>,
 
     /// Read the SASL password from the first line of standard input

@@ -315,6 +315,16 @@ impl Config {
     pub fn properties(&self) -> impl Iterator<Item = (&str, &SourcedValue<String>)> {
         self.properties.iter().map(|property| (property.key.as_str(), &property.value))
     }
+
+    /// Removes and returns the properties that a command handles itself, in increasing order of precedence.
+    pub fn take_properties(
+        &mut self,
+        is_wanted: impl Fn(&str, &ValueSource) -> bool,
+    ) -> Vec<(String, SourcedValue<String>)> {
+        let taken =
+            self.properties.extract_if(.., |property| is_wanted(&property.key, &property.value.source));
+        taken.map(|property| (property.key, property.value)).collect()
+    }
 }
 
 /// Reads the configuration files: the specified one, or those of the project, the user and the machine.

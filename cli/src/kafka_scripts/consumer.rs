@@ -9,14 +9,15 @@ use kr_client::consume::ReadEvent;
 use kr_client::safety::Operation;
 use kr_client::{Consumer, ConsumerOptions, GroupConsumer, GroupEvent, GroupOptions, ReadPlan, StartAt};
 use kr_ops::error::Kind;
+use kr_records::console::Formatter;
+use kr_records::schemas::DecodedRecord;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{Offset, PartitionId};
 use tokio::time::Instant;
 
 use super::call::{CLIENT_PROPERTY, Call, ScriptError};
-use super::formatter::Formatter;
 use super::groups::DescribedGroup;
-use super::options::ScriptOptions;
+use super::options::{OptionProperties, ScriptOptions};
 use super::topics::{create_if_missing, matching};
 use crate::error::CliError;
 use crate::signals;
@@ -24,6 +25,8 @@ use crate::signals;
 pub(super) const OPTIONS: &str = "bootstrap-server= zookeeper= command-config= consumer.config= command-property= consumer-property= \
     topic= include= whitelist= group= partition= offset= from-beginning max-messages= timeout-ms= isolation-level= \
     formatter= property= formatter-property= key-deserializer= value-deserializer=";
+
+const PROPERTY: &str = "property formatter-property";
 
 /// Progress of a call.
 struct Reading {
@@ -40,7 +43,7 @@ struct Reading {
 /// Runs `kafka-console-consumer`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
-    let formatter = Formatter::take(options)?;
+    let formatter = formatter(options, call.context.io.stdout_is_terminal)?;
     let limit = options.number("max-messages")?.and_then(|count| count.try_into().ok());
     let patience =
         options.number("timeout-ms")?.and_then(|millis| millis.try_into().ok()).map(Duration::from_millis);
@@ -106,6 +109,21 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     };
     call.context.io.print_stderr(&format!("Processed a total of {} messages", reading.count));
     outcome
+}
+
+fn formatter(options: &mut ScriptOptions, is_for_terminal: bool) -> Result<Formatter, CliError> {
+    if let Some(class) = options.value("formatter")?
+        && !class.ends_with(".DefaultMessageFormatter")
+    {
+        return Err(options.unsupported(&class));
+    }
+    options.rename_to_property("key-deserializer", "property", "key.deserializer");
+    options.rename_to_property("value-deserializer", "property", "value.deserializer");
+
+    let formatter = Formatter::take(&mut OptionProperties { options, names: PROPERTY }, is_for_terminal);
+    let formatter = formatter.map_err(|unknown| options.unsupported(&unknown.0))?;
+    options.finish_properties(PROPERTY)?;
+    Ok(formatter)
 }
 
 fn start(options: &mut ScriptOptions, has_partition: bool) -> Result<Option<StartAt>, CliError> {
@@ -259,7 +277,8 @@ impl Reading {
                 next = record.offset;
                 break;
             }
-            io.print(self.formatter.line(&record, io.stdout_is_terminal)?)?;
+            let line = self.formatter.line(&record.borrow(), &DecodedRecord::default());
+            io.print(line.map_err(|error| CliError::failed(error.to_string()))?)?;
             self.count += 1;
         }
         io.flush()?;

@@ -8,7 +8,6 @@ mod call;
 mod cluster;
 mod configs;
 mod consumer;
-mod formatter;
 mod groups;
 mod offsets;
 mod options;

@@ -4,6 +4,8 @@
 
 use std::ffi::OsString;
 
+use kr_records::console::Properties;
+
 use crate::error::CliError;
 
 /// Command line of a script.
@@ -110,11 +112,6 @@ impl ScriptOptions {
             .and_then(|(_, text)| value(&text))
     }
 
-    /// Like [`ScriptOptions::property`], for one that is true or false.
-    pub(super) fn switch(&mut self, names: &str, key: &str) -> Option<bool> {
-        self.property(names, key).map(|value| value.trim().eq_ignore_ascii_case("true"))
-    }
-
     /// Fails if a property was not taken from the options with these names.
     pub(super) fn finish_properties(&mut self, names: &str) -> Result<(), CliError> {
         let left = self.values(names);
@@ -136,6 +133,12 @@ impl ScriptOptions {
     /// Treats an option as another one with the same meaning.
     pub(super) fn rename(&mut self, from: &str, to: &'static str) {
         self.given.iter_mut().filter(|(name, _)| *name == from).for_each(|(name, _)| *name = to);
+    }
+
+    /// Treats an option as the property `key` in another one.
+    pub(super) fn rename_to_property(&mut self, from: &str, to: &'static str, key: &str) {
+        let values = self.values(from);
+        self.given.extend(values.iter().map(|value| (to, format!("{key}={value}"))));
     }
 
     /// Takes a flag, and returns true if it was given.
@@ -164,6 +167,18 @@ impl ScriptOptions {
             None if self.operands.is_empty() => Ok(()),
             None => Err(self.unsupported("an argument without an option")),
         }
+    }
+}
+
+/// Properties in the options with these names.
+pub(super) struct OptionProperties<'a> {
+    pub(super) options: &'a mut ScriptOptions,
+    pub(super) names: &'static str,
+}
+
+impl Properties for OptionProperties<'_> {
+    fn take(&mut self, key: &str) -> Option<String> {
+        self.options.property(self.names, key)
     }
 }
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use kr_devcluster::ClusterDir;
+use kr_records::console::java_double;
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
-use super::formatter::java_double;
 use super::storage::{ScramFields, edit_format};
 use crate::dev_clusters::root;
 

@@ -1,6 +1,7 @@
 //! Options of the commands that read and write records.
 
 pub mod compression;
+pub mod console;
 pub mod filter;
 pub mod partitioner;
 pub mod schemas;

@@ -77,6 +77,11 @@ impl RecordSchemaArgs {
         self.key_schema.is_some() || self.value_schema.is_some()
     }
 
+    /// Removes and returns the values of `--include`.
+    pub fn take_includes(&mut self) -> impl Iterator<Item = String> {
+        self.includes.drain(..).map(|path| path.display().to_string())
+    }
+
     /// Returns true if `--json-style` is given.
     pub fn has_style(&self) -> bool {
         self.json_style.is_some()

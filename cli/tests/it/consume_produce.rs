@@ -1,5 +1,6 @@
 //! Tests of `kr produce` and `kr consume`.
 
+mod console;
 mod failed_file;
 mod incomplete;
 mod keys;

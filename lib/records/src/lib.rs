@@ -10,6 +10,7 @@
 //! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
 
+pub mod console;
 pub mod decode;
 pub mod deliveries;
 pub mod display;

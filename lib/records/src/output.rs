@@ -13,6 +13,7 @@ use kr_text::count::counted;
 use kr_wire::ids::Offset;
 use serde_json::Value;
 
+use crate::console::{Formatter, WrongLength};
 use crate::decode;
 use crate::filter::Filter;
 use crate::format::write::{RecordWriter, Subject};
@@ -29,6 +30,8 @@ const BUFFER_BYTES: usize = 64 * 1024;
 pub enum RecordLayout {
     /// A format of `-f`.
     Format(RecordWriter),
+    /// A line of Kafka's console consumer.
+    Console(Formatter),
     /// A line of JSON.
     Json(JsonStyle),
     /// Decoded record of an internal topic, as text.
@@ -42,6 +45,7 @@ impl RecordLayout {
     fn fields(&self) -> Fields<bool> {
         match self {
             Self::Format(writer) => writer.fields(),
+            Self::Console(formatter) => formatter.fields(),
             Self::Json(style) => style.fields(),
             Self::DecodedText | Self::DecodedJson => Fields::default(),
         }
@@ -113,6 +117,9 @@ pub enum OutputError {
     /// The record cannot be converted to JSON.
     #[error(transparent)]
     Json(#[from] serde_json::Error),
+    /// The record does not fit the deserializer.
+    #[error(transparent)]
+    Deserializer(#[from] WrongLength),
 }
 
 /// Position in a batch, at which [`RecordOutput::append_batch`] continues.
@@ -350,6 +357,7 @@ impl RecordOutput {
             RecordLayout::Format(writer) => {
                 writer.write(&mut self.text, Subject { record, decoded, marks, count })
             }
+            RecordLayout::Console(formatter) => self.text.extend(formatter.line(record, decoded)?),
             RecordLayout::Json(style) => json::write(&mut self.text, record, decoded, *style)?,
             RecordLayout::DecodedText => self.text.extend(decode::text(record).into_bytes()),
             RecordLayout::DecodedJson => self.text.extend(decode::json(record)?),

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use kr_client::{Header, NewRecord};
 use kr_wire::ids::PartitionId;
 
+use crate::console::LineSyntax;
 use crate::format::read::Fields;
 use crate::input::{JsonLayout, find};
 use crate::json;
@@ -57,6 +58,8 @@ pub struct Recipe {
     pub file_key: Option<FileKey>,
     /// Delimiter between key and value.
     pub key_delimiter: Option<Vec<u8>>,
+    /// Syntax of Kafka's console producer, which replaces `key_delimiter`.
+    pub line_syntax: Option<LineSyntax>,
     /// Headers that are appended to those of each record.
     pub headers: Vec<Header>,
     /// Partition of all records.
@@ -86,11 +89,17 @@ impl Recipe {
 
     /// Returns true for a blank line that cannot be a record. Without -K, -J and a schema, it is an empty value.
     pub fn skips(&self, line: &[u8]) -> bool {
-        let lacks_key =
-            || self.key_delimiter.as_ref().is_some_and(|delimiter| find(line, delimiter).is_none());
-        let needs_json =
-            self.is_json || (self.encodes_values && !self.empty_is_null && self.key_delimiter.is_none());
-        line.trim_ascii().is_empty() && (needs_json || lacks_key())
+        if !line.trim_ascii().is_empty() {
+            return false;
+        }
+        if self.is_json {
+            return true;
+        }
+        match (&self.line_syntax, &self.key_delimiter) {
+            (Some(syntax), _) => syntax.fields(Bytes::copy_from_slice(line)).is_err(),
+            (None, Some(delimiter)) => find(line, delimiter).is_none(),
+            (None, None) => self.encodes_values && !self.empty_is_null,
+        }
     }
 
     /// Converts a line or another piece of input to a record, with the notes of a JSON line on its schemas.
@@ -99,6 +108,10 @@ impl Recipe {
             return json::read(&line, self.topic.as_ref())
                 .map(|(record, marks)| (self.finish(record), marks));
         }
+        if let Some(syntax) = &self.line_syntax {
+            return self.of_fields(syntax.fields(line)?);
+        }
+
         let (key, value) = match &self.key_delimiter {
             None => (None, line),
             Some(delimiter) => {

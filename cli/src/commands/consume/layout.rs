@@ -29,6 +29,10 @@ pub fn record_layout(
             headers_only: args.headers_only,
         }));
     }
+    if let Some(formatter) = &args.console.formatter {
+        return Ok(RecordLayout::Console(formatter.clone()));
+    }
+
     let text = match &args.format {
         Some(text) => text,
         None if args.headers_only => "%h\\n",
@@ -37,7 +41,9 @@ pub fn record_layout(
     };
     let style = DataStyle { for_terminal, shows_null: args.shows_null, truncate: args.truncate };
     let writer = RecordWriter::parse(text, style);
-    writer.map(RecordLayout::Format).map_err(|why| CliError::usage(format!("-f {text}: {why}")))
+    writer.map(RecordLayout::Format).map_err(|why| {
+        CliError::usage(format!("-f {text}: {why}")).hint("--help lists the tokens; -J prints JSON")
+    })
 }
 
 /// Converts an error of the record output.
@@ -45,5 +51,6 @@ pub(super) fn output_error(error: OutputError) -> CliError {
     match error {
         OutputError::Batch(error) => error.into(),
         OutputError::Json(error) => CliError::json(error),
+        OutputError::Deserializer(error) => CliError::failed(error.to_string()),
     }
 }

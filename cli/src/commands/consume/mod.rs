@@ -5,7 +5,9 @@
 //! [`layout`] selects the text form, and [`run`] contains the main loop.
 //! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
 //! [`decoding`] selects the schemas of keys and values. [`share`] supports share groups, whose records are acknowledged individually.
+//! [`console`] applies the properties of Kafka's console consumer.
 
+mod console;
 mod decoding;
 mod latest;
 mod layout;
@@ -68,7 +70,7 @@ pub struct ConsumeArgs {
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, conflicts_with = "group")]
     pub(super) until: Option<String>,
     /// Only print the last N records of all partitions together, by timestamp
-    #[arg(long, value_name = "N", conflicts_with_all = ["offset", "group"])]
+    #[arg(long, alias = "last", value_name = "N", conflicts_with_all = ["offset", "group"])]
     pub(super) tail: Option<usize>,
     /// Only print the newest value of each key; deleted keys are left out, except with -Z
     #[arg(long, conflicts_with_all = ["tail", "group", "share"])]
@@ -148,6 +150,10 @@ pub struct ConsumeArgs {
     pub(super) raw: bool,
     #[command(flatten)]
     pub(super) schemas: RecordSchemaArgs,
+    #[command(flatten)]
+    pub(super) habits: console::HabitArgs,
+    #[arg(skip)]
+    pub(super) console: console::ConsoleSettings,
 }
 
 /// Options that conflict with share groups: their leaders decide which records to deliver, and filtered records would
@@ -224,16 +230,23 @@ impl ConsumeArgs {
 
 /// Runs `kr tail`. With a count it starts with that many records, like `tail -n`.
 pub async fn tail(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
-    args.follow = true;
+    args.follow = !args.habits.stops_at_end;
+    console::apply(&mut args, context)?;
+
     if args.offset.is_none() && args.group.is_none() && args.share.is_none() && !args.latest_per_key {
         let count = args.count.and_then(|count| usize::try_from(count).ok()).unwrap_or(TAIL);
         args.tail.get_or_insert(count);
     }
-    run(args, context).await
+    read(args, context).await
 }
 
 /// Runs `kr consume`.
 pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    console::apply(&mut args, context)?;
+    read(args, context).await
+}
+
+async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
     let filter = filter::parse(args.condition.as_deref(), now)?;
@@ -257,6 +270,8 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
                 let defaults = GroupOptions::new(group, names);
                 let options = GroupOptions {
                     join_timeout: context.global.timeout.unwrap_or(defaults.join_timeout),
+                    session_timeout: args.console.session_timeout.unwrap_or(defaults.session_timeout),
+                    rebalance_timeout: args.console.rebalance_timeout.unwrap_or(defaults.rebalance_timeout),
                     start: window.start,
                     to_the_end: !args.follow,
                     instance_id: args.instance_id.clone(),
@@ -287,6 +302,9 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
     decoding::summarize(&args, &run.output, context);
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
         context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
+    }
+    if args.group.is_some() && !args.commit && run.output.count() > 0 {
+        context.note("no offsets were committed, so the group will read these records again; use --commit");
     }
     Ok(if end == EndReason::Interrupted { Exit::INTERRUPTED } else { run.exit() })
 }
@@ -326,7 +344,11 @@ async fn start(
 async fn topics(args: &ConsumeArgs, context: &mut Context) -> Result<Vec<Arc<str>>, CliError> {
     let names: Vec<String> = args.names.iter().chain(&args.topics).cloned().collect();
     if names.is_empty() {
-        return Err(CliError::usage("name a topic: `kr consume TOPIC`"));
+        let error = CliError::usage("name a topic: `kr consume TOPIC`");
+        return Err(match args.format {
+            Some(_) => error.hint("-f takes a format; to follow a topic, use -F"),
+            None => error,
+        });
     }
     if !args.regex {
         return Ok(names.into_iter().map(Arc::from).collect());

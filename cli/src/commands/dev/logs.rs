@@ -28,7 +28,7 @@ pub struct LogsArgs {
     name: WhichArgs,
 
     /// Keep running and print new lines
-    #[arg(short = 'F', long)]
+    #[arg(short = 'F', short_alias = 'f', long)]
     follow: bool,
 
     /// Only show the last N lines

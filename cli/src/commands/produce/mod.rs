@@ -3,7 +3,9 @@
 //!
 //! [`kr_records`] converts the input to records and sends them. [`encoding`] selects schemas, [`sending`] handles the
 //! transaction and interrupts, [`failed`] has the rules of `--failed`, and [`report`] presents the results.
+//! [`console`] applies the properties of Kafka's console producer.
 
+mod console;
 mod encoding;
 mod failed;
 mod report;
@@ -16,8 +18,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use jiff::Timestamp;
-use kr_client::Header;
 use kr_client::produce::Acks;
+use kr_client::{Header, ProducerOptions};
+use kr_records::console::LineSyntax;
 use kr_records::deliveries::Deliveries;
 use kr_records::format as record_format;
 use kr_records::format::read::RecordReader;
@@ -54,7 +57,7 @@ pub struct ProduceArgs {
     #[arg(short = 'k', long, value_name = "KEY", conflicts_with = "key_delimiter")]
     key: Option<String>,
     /// Text between key and value in each line, such as :
-    #[arg(short = 'K', long = "key-delim", alias = "key-delimiter", value_name = "TEXT")]
+    #[arg(short = 'K', long = "key-delim", aliases = ["key-delimiter", "key-separator"], value_name = "TEXT")]
     key_delimiter: Option<String>,
     /// Text between records [default: \\n]
     #[arg(short = 'D', long = "delim", alias = "delimiter", value_name = "TEXT", conflicts_with_all = ["format", "json"])]
@@ -65,9 +68,9 @@ pub struct ProduceArgs {
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// Hash function that selects the partition of a key
-    #[arg(long, value_enum, value_name = "NAME", default_value_t)]
-    partitioner: PartitionerArg,
+    /// Hash function that selects the partition of a key [default: murmur2]
+    #[arg(long, value_enum, value_name = "NAME")]
+    partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
     /// from the input, or now]
     #[arg(short = 'T', long, value_name = "TIME", allow_hyphen_values = true)]
@@ -94,18 +97,24 @@ pub struct ProduceArgs {
     #[arg(long, value_enum, value_name = "PART", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "name", requires = "file_per_record", conflicts_with = "key")]
     file_key: Option<FileKeyArg>,
-    /// Compression codec
-    #[arg(short = 'z', long = "compression", value_name = "CODEC", value_enum, default_value_t)]
-    compression: Compression,
-    /// Replicas that must acknowledge a record
-    #[arg(long, value_enum, default_value_t, value_name = "REPLICAS")]
-    acks: AcksArg,
+    /// Compression codec [default: none]
+    #[arg(short = 'z', long = "compression", alias = "compression-codec", value_name = "CODEC", value_enum)]
+    compression: Option<Compression>,
+    /// Replicas that must acknowledge a record [default: all]
+    #[arg(
+        long,
+        alias = "request-required-acks",
+        value_enum,
+        value_name = "REPLICAS",
+        allow_negative_numbers = true
+    )]
+    acks: Option<AcksArg>,
     /// Write all records in one transaction with this transactional id
     #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks")]
     txn: Option<String>,
-    /// Time after which the broker aborts the transaction
-    #[arg(long = "transaction-timeout", value_name = "DURATION", value_parser = parse_duration, default_value = "1m", requires = "txn")]
-    txn_timeout: Duration,
+    /// Time after which the broker aborts the transaction [default: 1m]
+    #[arg(long = "transaction-timeout", value_name = "DURATION", value_parser = parse_duration, requires = "txn")]
+    txn_timeout: Option<Duration>,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     rate: Option<Rate>,
@@ -118,6 +127,14 @@ pub struct ProduceArgs {
     output: Format,
     #[command(flatten)]
     encoding: encoding::EncodingArgs,
+    #[command(flatten)]
+    _habits: console::HabitArgs,
+    /// Syntax that the properties describe.
+    #[arg(skip)]
+    line_syntax: Option<LineSyntax>,
+    /// Result of the options and the properties.
+    #[arg(skip)]
+    producer: ProducerOptions,
 }
 
 const AFTER_HELP: &str = "\
@@ -221,6 +238,11 @@ impl ProduceArgs {
             return Ok(Cut::Delimiter(delimiter));
         };
         let wrong = |why: String| CliError::usage(format!("-f {format}: {why}"));
+        if format == "json" {
+            return Err(wrong("the format has no token, such as %v for the value".to_owned())
+                .hint("without -f, each line is a value; -J reads the records that `kr consume -J` prints"));
+        }
+
         let reader = RecordReader::parse(format).map_err(wrong)?;
         let reader = if self.binary { reader.binary() } else { reader };
         if !reader.has_value() && !self.empty_is_null {
@@ -242,6 +264,7 @@ impl ProduceArgs {
     /// Returns the forms of JSON that are accepted before the schema is known.
     fn json_layout(&self) -> JsonLayout {
         let has_other_layout = self.key_delimiter.is_some()
+            || self.line_syntax.is_some()
             || self.delimiter.is_some()
             || self.format.is_some()
             || self.file_per_record;
@@ -272,6 +295,7 @@ impl ProduceArgs {
             key: self.key.clone().map(Bytes::from),
             file_key: self.file_key.map(FileKey::from),
             key_delimiter: delimiter,
+            line_syntax: self.line_syntax.clone(),
             headers: headers.collect::<Result<_, CliError>>()?,
             partition: self.partition.map(PartitionId),
             timestamp_ms: self.timestamp.as_ref().map(time).transpose()?,
@@ -307,8 +331,10 @@ fn unescape(text: &str) -> Vec<u8> {
 }
 
 /// Runs `kr produce`.
-pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
+    console::apply(&mut args, context)?;
+
     let cut = args.cut()?;
     let topic = args.topic(&cut)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };

@@ -84,7 +84,7 @@ pub(super) async fn print(
         report.failures.push(Failure::new("NOT_READ", "", format!("not read: {}", unread.origins)));
     }
     let summary = ProduceSummary::of(&deliveries, &unread);
-    let verb = if args.acks.acks() == Acks::None { "sent without acknowledgement" } else { "written" };
+    let verb = if args.producer.acks == Acks::None { "sent without acknowledgement" } else { "written" };
     context.note(&summary.totals(verb));
     match saved {
         Ok(()) => report.failures.extend(note_saved(&deliveries, &unread, context)),

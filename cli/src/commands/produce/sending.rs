@@ -5,8 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::produce::Acks;
-use kr_client::{Producer, ProducerOptions, Transaction};
+use kr_client::{Producer, Transaction};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
 use kr_records::input::{Inputs, Origin, OtherEncoding};
@@ -17,9 +16,8 @@ use super::{ProduceArgs, encoding, report};
 use crate::commands::prelude::*;
 use crate::signals;
 
-/// Time that a batch waits for more records (`linger.ms`); the default of Kafka since 4.0 (KIP-1030). At the end of
-/// the input, batches are sent immediately.
-const LINGER: Duration = Duration::from_millis(5);
+/// Default of `--transaction-timeout`, as of Kafka's `transaction.timeout.ms`.
+const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A producer that is ready for the input.
 pub(super) struct Sending {
@@ -45,9 +43,11 @@ impl Sending {
                 encoder.prepare(topic).await.map_err(encoding::encode_error)?;
             }
         }
-        let options = producer_options(args, context.global.timeout);
+        let options = args.producer.clone();
         let transaction = match &args.txn {
-            Some(id) => Some(client.begin_transaction(id, args.txn_timeout).await?),
+            Some(id) => {
+                Some(client.begin_transaction(id, args.txn_timeout.unwrap_or(TRANSACTION_TIMEOUT)).await?)
+            }
             None => None,
         };
         let producer = match &transaction {
@@ -60,7 +60,7 @@ impl Sending {
             advisor: args.encoding.advisor(args.binary, context),
             limits: SizeLimits::new(&client),
             limiter: args.rate.map(RateLimiter::new),
-            is_compressed: args.compression.codec() != Codec::None,
+            is_compressed: args.producer.codec != Codec::None,
         };
         Ok(Self { feed, transaction, is_json: args.json })
     }
@@ -149,20 +149,6 @@ fn explain_encoding(encoding: OtherEncoding) -> (String, String) {
     };
     let hint = "convert the text to UTF-8 first, for example with iconv; --binary omits this warning";
     (format!("{sign}: its bytes are written unchanged"), hint.to_owned())
-}
-
-fn producer_options(args: &ProduceArgs, timeout: Option<Duration>) -> ProducerOptions {
-    let acks = args.acks.acks();
-    let defaults = ProducerOptions::default();
-    ProducerOptions {
-        delivery_timeout: timeout.unwrap_or(defaults.delivery_timeout),
-        acks,
-        idempotent: acks == Acks::All,
-        partitioner: args.partitioner.into(),
-        codec: args.compression.codec(),
-        linger: LINGER,
-        ..defaults
-    }
 }
 
 /// Detects a mistyped topic before the input is read.

@@ -63,7 +63,7 @@ fn open_transaction_is_reported_if_the_end_is_reached() {
     hint: --uncommitted prints these records; `kr txn hung` finds transactions that do not end
     ");
     assert_eq!(kr_on(&cluster, &["consume", "t", "--tail", "5"]).page(), ran.page());
-    assert!(kr_on(&cluster, &["consume", "t", "-g", "g"]).stderr.ends_with(&ran.stderr));
+    assert!(kr_on(&cluster, &["consume", "t", "-g", "g"]).stderr.contains(&ran.stderr));
     assert_eq!(kr_on(&cluster, &["consume", "t", "-n", "1"]).stderr, "");
     assert_eq!(kr_on(&cluster, &["consume", "t", "--uncommitted"]).stderr, "");
 }
@@ -100,6 +100,7 @@ fn committed_offset_after_the_end_is_reset_with_a_warning() {
     [stderr]
     joined the group; 2 partitions
     warning: the committed offset 50 of t-0 is after its end at 3; reading starts at offset 0
+    no offsets were committed, so the group will read these records again; use --commit
     ");
 }
 

@@ -88,7 +88,14 @@ enum Attribute {
 impl RecordWriter {
     /// Parses a format. The error is a message for the user.
     pub fn parse(text: &str, style: DataStyle) -> Result<Self, String> {
-        let parts: Vec<Part> = parse(text)?.into_iter().map(part).collect::<Result<_, _>>()?;
+        let pieces = parse(text)?;
+        if let [Piece::Literal(literal)] = &pieces[..]
+            && is_of_another_tool(literal)
+        {
+            return Err("the format has no token, such as %v for the value".to_owned());
+        }
+
+        let parts: Vec<Part> = pieces.into_iter().map(part).collect::<Result<_, _>>()?;
         let prints = |wanted: Token| {
             parts.iter().any(|part| matches!(part, Part::Data(token, DataForm::Plain | DataForm::Json) if *token == wanted))
         };
@@ -187,6 +194,13 @@ impl RecordWriter {
             DataForm::Unpack(unpack) => unpack.write(out, bytes),
         }
     }
+}
+
+/// Returns true if a format without tokens is a name such as `yaml`, or a template such as `{{.Key}}`. A line end or a
+/// single character is a valid format, with which scripts count records.
+fn is_of_another_tool(literal: &[u8]) -> bool {
+    let is_name = literal.len() > 1 && literal[0].is_ascii_alphabetic() && !literal.ends_with(b"\n");
+    is_name || literal.contains(&b'{')
 }
 
 /// Escapes control characters except newlines and tabs, which are harmless and common in values.
@@ -461,6 +475,17 @@ mod tests {
     fn invalid_modifier_is_rejected() {
         for format in ["%v{go}", "%o{base64}", "%v{unpack[z]}", "%a", "%a{z}"] {
             assert!(RecordWriter::parse(format, DataStyle::default()).is_err(), "{format}");
+        }
+    }
+
+    #[test]
+    fn name_or_template_of_another_tool_is_not_a_format() {
+        let is_valid = |text| RecordWriter::parse(text, DataStyle::default()).is_ok();
+        for text in ["yaml", "json-each-row", "{{.Key}}\\n"] {
+            assert!(!is_valid(text), "{text}");
+        }
+        for text in ["", "x", "\\n", "record\\n", "key %k"] {
+            assert!(is_valid(text), "{text}");
         }
     }
 }

@@ -1,0 +1,207 @@
+//! Properties and options of Kafka's console consumer and of kcat, as `kr consume` applies them.
+//!
+//! An option of `kr consume` takes precedence over the property with the same meaning.
+
+use std::time::Duration;
+
+use kr_records::console::{Formatter, Properties};
+
+use super::ConsumeArgs;
+use crate::commands::prelude::*;
+use crate::record_options::console::{ConsoleProperties, PropertyNames};
+
+const NAMES: PropertyNames = PropertyNames {
+    from_any_source: &["session.timeout.ms", "max.poll.interval.ms"],
+    from_command_line: &[
+        "group.id",
+        "group.instance.id",
+        "group.protocol",
+        "partition.assignment.strategy",
+        "enable.auto.commit",
+        "auto.offset.reset",
+        "isolation.level",
+    ],
+};
+
+/// Classes of `--formatter` for Kafka's internal topics, which `--decode` replaces.
+const INTERNAL_FORMATTERS: [&str; 4] = [
+    "OffsetsMessageFormatter",
+    "GroupMetadataMessageFormatter",
+    "TransactionLogMessageFormatter",
+    "ShareGroupStateMessageFormatter",
+];
+
+/// Options of other tools that have one certain meaning. Help does not show them.
+#[derive(Debug, Default, Args)]
+pub(in crate::commands) struct HabitArgs {
+    /// Same as --offset start
+    #[arg(long, hide = true, conflicts_with_all = ["offset", "tail", "share"])]
+    from_beginning: bool,
+    /// Stop at the current end, as in kcat
+    #[arg(short = 'e', hide = true, conflicts_with = "follow")]
+    pub(super) stops_at_end: bool,
+    /// Consume, as in kcat
+    #[arg(short = 'C', hide = true)]
+    consumes: bool,
+    /// Print records as they arrive, as in kcat
+    #[arg(short = 'u', hide = true)]
+    is_unbuffered: bool,
+    /// Same as TOPIC with --regex
+    #[arg(long, hide = true, value_name = "PATTERN")]
+    whitelist: Option<String>,
+    /// Same as the property isolation.level
+    #[arg(long, hide = true, value_name = "LEVEL", conflicts_with = "uncommitted")]
+    isolation_level: Option<String>,
+    /// One of Kafka's own formatters
+    #[arg(long, hide = true, value_name = "CLASS")]
+    formatter: Option<String>,
+    /// Same as the property key.deserializer
+    #[arg(long, hide = true, value_name = "CLASS")]
+    key_deserializer: Option<String>,
+    /// Same as the property value.deserializer
+    #[arg(long, hide = true, value_name = "CLASS")]
+    value_deserializer: Option<String>,
+}
+
+/// Settings that only properties can make.
+#[derive(Debug, Default)]
+pub(in crate::commands) struct ConsoleSettings {
+    pub(super) formatter: Option<Formatter>,
+    pub(super) session_timeout: Option<Duration>,
+    pub(super) rebalance_timeout: Option<Duration>,
+}
+
+/// Applies the properties and the options of other tools to the arguments.
+pub(super) fn apply(args: &mut ConsumeArgs, context: &mut Context) -> Result<(), CliError> {
+    let mut properties = ConsoleProperties::take_from(context, &NAMES);
+    let habits = &mut args.habits;
+    properties.set("--isolation-level", "isolation.level", habits.isolation_level.take());
+    properties.set("--key-deserializer", "key.deserializer", habits.key_deserializer.take());
+    properties.set("--value-deserializer", "value.deserializer", habits.value_deserializer.take());
+
+    set_topics(args);
+    set_group(args, &mut properties)?;
+    set_range(args, &mut properties, context)?;
+    set_layout(args, &mut properties, context)?;
+    properties.finish(context)
+}
+
+fn set_topics(args: &mut ConsumeArgs) {
+    let mut patterns = Vec::from_iter(args.habits.whitelist.take());
+    // In `kr`, --include names a directory of schemas, which needs a topic.
+    if args.names.is_empty() && args.topics.is_empty() && !args.schemas.names_schema() {
+        patterns.extend(args.schemas.take_includes());
+    }
+    args.regex |= !patterns.is_empty();
+    args.names.extend(patterns);
+}
+
+fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
+    if let Some(group) = properties.take("group.id") {
+        let selects_records = !args.partitions.is_empty()
+            || args.tail.is_some()
+            || args.per_partition.is_some()
+            || args.latest_per_key;
+        if selects_records || args.share.is_some() {
+            return Err(CliError::usage(
+                "group.id does not work with -p, --tail, --per-partition, --latest-per-key or --share",
+            )
+            .hint("leave out group.id to read without a group"));
+        }
+        args.group.get_or_insert(group);
+    }
+
+    let commits = properties.switch("enable.auto.commit") == Some(true);
+    let instance_id = properties.take("group.instance.id");
+    let millis = |millis: u32| Duration::from_millis(millis.into());
+    args.console.session_timeout = properties.number("session.timeout.ms")?.map(millis);
+    args.console.rebalance_timeout = properties.number("max.poll.interval.ms")?.map(millis);
+
+    // Without a group, these properties have no effect in Kafka's console consumer either.
+    let has_group = args.group.is_some();
+    let is_classic = |name: &str| (!has_group || name.eq_ignore_ascii_case("classic")).then_some(());
+    let has_range = |names: &str| (!has_group || names.to_ascii_lowercase().contains("range")).then_some(());
+    properties.parsed("group.protocol", "classic", is_classic)?;
+    properties.parsed("partition.assignment.strategy", "the range assignor", has_range)?;
+    if has_group {
+        args.commit |= commits;
+        args.instance_id = args.instance_id.take().or(instance_id);
+    }
+    Ok(())
+}
+
+fn set_range(
+    args: &mut ConsumeArgs,
+    properties: &mut ConsoleProperties,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let is_uncommitted = |level: &str| match level {
+        "read_committed" => Some(false),
+        "read_uncommitted" => Some(true),
+        _ => None,
+    };
+    let levels = "read_committed or read_uncommitted";
+    args.uncommitted |= properties.parsed("isolation.level", levels, is_uncommitted)? == Some(true);
+
+    let starts_at_end = |name: &str| match name {
+        "earliest" | "smallest" | "beginning" => Some(false),
+        "latest" | "largest" | "end" => Some(true),
+        _ => None,
+    };
+    let starts_at_end =
+        properties.parsed("auto.offset.reset", "earliest, latest, or --offset", starts_at_end)?;
+    let has_start = args.offset.is_some() || args.tail.is_some() || args.share.is_some();
+    if has_start {
+        return Ok(());
+    }
+    if args.habits.from_beginning || starts_at_end == Some(false) {
+        args.offset = Some("start".to_owned());
+    } else if starts_at_end == Some(true) {
+        args.offset = Some("end".to_owned());
+        if !args.follow && args.group.is_none() {
+            context
+                .warn("warning: auto.offset.reset=latest skips all existing records; -F waits for new ones");
+        }
+    }
+    Ok(())
+}
+
+fn set_layout(
+    args: &mut ConsumeArgs,
+    properties: &mut ConsoleProperties,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    if matches!(args.format.as_deref(), Some("json" | "jsonl" | "ndjson")) {
+        args.format = None;
+        args.json = true;
+    }
+
+    let mut has_layout = args.format.is_some() || args.is_json() || args.no_value || args.headers_only;
+    match args.habits.formatter.as_deref().and_then(|class| class.rsplit(['.', '$']).next()) {
+        None | Some("DefaultMessageFormatter") => {}
+        Some(class) if INTERNAL_FORMATTERS.contains(&class) => {
+            args.decode = true;
+            has_layout = true;
+        }
+        Some(class) => return Err(unknown_class(class)),
+    }
+
+    let has_properties = properties.has_any(&Formatter::PROPERTIES);
+    let formatter = Formatter::take(properties, context.io.stdout_is_terminal);
+    let formatter = formatter.map_err(|unknown| unknown_class(&unknown.0))?;
+    if !has_properties {
+        return Ok(());
+    }
+    if has_layout || args.truncate.is_some() || args.shows_null {
+        context
+            .warn("warning: the properties of the formatter are not used, because an option sets the format");
+    } else {
+        args.console.formatter = Some(formatter);
+    }
+    Ok(())
+}
+
+fn unknown_class(class: &str) -> CliError {
+    CliError::usage(format!("the class {class} is not supported"))
+        .hint("--decode reads Avro, Protobuf and JSON Schema; -f prints other data, such as -f '%v{hex}\\n'")
+}

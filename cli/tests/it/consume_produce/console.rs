@@ -1,0 +1,128 @@
+//! Tests of the properties and options of Kafka's console tools and of kcat.
+
+use super::{cluster, stdin};
+use crate::{FakeCluster, Ran, kr_with};
+
+const LONG: &str = "org.apache.kafka.common.serialization.LongDeserializer";
+
+fn run(cluster: &FakeCluster, input: &str, line: &str) -> Ran {
+    kr_with(cluster, stdin(input), &line.split(' ').collect::<Vec<_>>())
+}
+
+/// Returns the output of a command that succeeds without a warning.
+fn printed(cluster: &FakeCluster, input: &str, line: &str) -> String {
+    let ran = run(cluster, input, line);
+    assert!(ran.code == 0 && !ran.stderr.contains("warning"), "{line}: {}", ran.page());
+    ran.stdout
+}
+
+#[test]
+fn properties_of_the_producer_take_effect() {
+    for (options, input, wanted) in [
+        ("--property parse.key=true --property key.separator=:", "k:v\n\n", "|k|v|none"),
+        ("--reader-property parse.key=true -K :", "k:v", "|k|v|none"),
+        ("-X parse.key=true -X parse.headers=true -X null.marker=N", "a:1\tk\tN", "a=1|k|NULL|none"),
+        ("--producer-property compression.type=gzip --producer-property acks=1", "v", "|NULL|v|gzip"),
+        ("-X compression.codec=lz4 -X linger.ms=0 -X batch.size=0 -X buffer.memory=1", "v", "|NULL|v|lz4"),
+        ("-X compression.type=gzip -z zstd", "v", "|NULL|v|zstd"),
+        ("--compression-codec snappy --request-required-acks -1 --sync", "v", "|NULL|v|snappy"),
+    ] {
+        let cluster = cluster();
+        // A batch is only compressed if that makes it smaller.
+        let padding = "p".repeat(500);
+        printed(&cluster, input, &format!("produce u -H {padding}=x {options}"));
+        let record = printed(&cluster, "", "consume u -Z -f %h|%k|%v|%a{compression}");
+        assert_eq!(record.replace(&format!("{padding}=x"), "").replace(",|", "|"), wanted, "{options}");
+    }
+}
+
+#[test]
+fn property_that_cannot_take_effect_fails_before_anything_is_written() {
+    for (options, message) in [
+        ("-X parse.keys=true", "did you mean parse.key?"),
+        ("-X parse.key=yes", "use true or false"),
+        ("-X key.separator=:", "add --property parse.key=true"),
+        ("-X parse.key=true -J", "do not work with -J"),
+        ("-X acks=2", "use all, 1 or 0"),
+        ("-X acks=1 -X enable.idempotence=true", "needs acks=all"),
+        ("-X compression.type=brotli", "use none, gzip"),
+        ("-X partitioner.class=com.example.Own", "--partitioner"),
+        ("-X value.serializer=a.KafkaAvroSerializer", "--encode"),
+        (r#"-X value.schema="string""#, "use --value-schema"),
+        ("--format json", "each line is a value"),
+    ] {
+        let cluster = cluster();
+        let ran = run(&cluster, "k:v", &format!("produce u {options}"));
+        assert!(ran.code == 2 && ran.stderr.contains(message), "{options}: {}", ran.page());
+        assert_eq!(printed(&cluster, "", "consume u"), "");
+    }
+}
+
+#[test]
+fn property_that_cannot_change_the_records_only_gets_a_warning() {
+    for property in ["print.key=true", "queue.buffering.max.kbytes=10"] {
+        let cluster = cluster();
+        let ran = run(&cluster, "v", &format!("produce u -X {property}"));
+        assert!(ran.code == 0 && ran.stderr.starts_with("warning"), "{}", ran.page());
+        assert_eq!(printed(&cluster, "", "consume u"), "v\n");
+    }
+}
+
+#[test]
+fn properties_and_options_of_the_consumer_take_effect() {
+    let cluster = cluster();
+    printed(&cluster, "k:\0\0\0\0\0\0\0\x07", "produce u -K : -p 1 -H a=1 -T @1700000000 --binary");
+    let all = "-X print.timestamp=true -X print.partition=true -X print.offset=true -X print.headers=true";
+    for (line, wanted) in [
+        ("consume t --from-beginning -e -u -C".to_owned(), "one\ntwo\nthree\n"),
+        ("tail t --from-beginning -e".to_owned(), "one\ntwo\nthree\n"),
+        ("consume t --last 1 --isolation-level read_committed".to_owned(), "three\n"),
+        ("consume --whitelist t.* -n 1 --consumer-property auto.offset.reset=earliest".to_owned(), "one\n"),
+        ("consume t -n 1 --property print.key=true --property key.separator=-".to_owned(), "null-one\n"),
+        (format!("consume u -X print.key=true --value-deserializer {LONG}"), "k\t7\n"),
+        (
+            format!("consume u {all} -X print.value=false"),
+            "CreateTime:1700000000000\tPartition:1\tOffset:0\ta:1\n",
+        ),
+    ] {
+        assert_eq!(printed(&cluster, "", &line), wanted, "{line}");
+    }
+
+    let ran = run(&cluster, "", &format!("consume t -X value.deserializer={LONG}"));
+    assert!(ran.code == 1 && ran.stderr.contains("cannot deserialize offset 0 of t-0"), "{}", ran.page());
+}
+
+#[test]
+fn format_json_prints_json_and_other_names_are_refused() {
+    let cluster = cluster();
+    assert_eq!(printed(&cluster, "", "consume t --format json"), printed(&cluster, "", "consume t -J"));
+
+    let ran = run(&cluster, "", "consume t --format yaml");
+    assert_eq!((ran.code, ran.stdout.as_str()), (2, ""));
+}
+
+#[test]
+fn group_says_that_it_commits_nothing() {
+    let cluster = cluster();
+    for options in ["--group g", "-X group.id=g"] {
+        let ran = run(&cluster, "", &format!("consume t {options}"));
+        assert!(ran.stdout.starts_with("one\n") && ran.stderr.contains("use --commit"), "{}", ran.page());
+    }
+
+    let ran = run(&cluster, "", "consume t -X group.id=g -X enable.auto.commit=true");
+    assert!(ran.stdout.starts_with("one\n") && !ran.stderr.contains("--commit"), "{}", ran.page());
+    assert_eq!(printed(&cluster, "", "consume t --group g"), "");
+}
+
+#[test]
+fn file_of_an_application_does_not_select_its_group() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "group.id=billing\nenable.auto.commit=true\nauto.offset.reset=latest\n").unwrap();
+
+    let cluster = cluster();
+    let servers = cluster.bootstrap().join(",");
+    let ran =
+        run(&cluster, "", &format!("consume t -b {servers} --consumer.config {}", file.path().display()));
+    assert_eq!(ran.stdout, "one\ntwo\nthree\n");
+    assert!(ran.stderr.contains("group.id") && cluster.state().groups.is_empty(), "{}", ran.page());
+}
