@@ -64,15 +64,14 @@ pub(super) fn evidence(settings: &Properties, vendor: Vendor, declared: Option<u
     if settings.get(OFFSETS_FACTOR).is_some() || declared.is_some() {
         return too_high(OFFSETS_FACTOR);
     }
+    if let Some(reason) = too_high("default.replication.factor") {
+        return Some(reason);
+    }
+
     // The images of Bitnami, Debezium and wurstmeister lower the default to 1.
-    let needs_three =
-        format!("{OFFSETS_FACTOR} has its default of 3; set it to 1 if this is the only broker");
-    too_high("default.replication.factor").or(match vendor {
-        Vendor::Confluent | Vendor::Unknown if settings.is_kraft() => {
-            Some(format!("process.roles is only broker, and {needs_three}"))
-        }
-        Vendor::Confluent if is_numbered(settings) => Some(needs_three),
-        _ => None,
+    let has_default_of_three = matches!(vendor, Vendor::Confluent | Vendor::Unknown);
+    (has_default_of_three && settings.is_kraft()).then(|| {
+        format!("process.roles is only broker, and {OFFSETS_FACTOR} has its default of 3; set it to 1 if this is the only broker")
     })
 }
 

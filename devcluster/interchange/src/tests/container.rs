@@ -190,6 +190,7 @@ fn passwords_in_an_older_format_file_become_credentials() {
 #[test]
 fn broker_that_needs_others_is_refused_with_a_service_that_starts() {
     let variables = "KAFKA_ZOOKEEPER_CONNECT=zk
+        KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3
         KAFKA_ADVERTISED_LISTENERS=OUTER://localhost:9092,INNER://kafka1:9093
         KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=OUTER:PLAINTEXT,INNER:PLAINTEXT
         KAFKA_SSL_KEY_PASSWORD=geheim";
@@ -212,6 +213,8 @@ fn broker_that_may_have_others_gets_a_warning() {
     for variables in [
         &format!("{single}\nKAFKA_BROKER_ID=2"),
         "KAFKA_ZOOKEEPER_CONNECT=zk\nKAFKA_LISTENERS=PLAINTEXT://kafka1:9092",
+        "KAFKA_ZOOKEEPER_CONNECT=zk\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka1:9092",
+        "KAFKA_ZOOKEEPER_CONNECT=zk\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092\nKAFKA_BROKER_ID=2",
         "KAFKA_CFG_ZOOKEEPER_CONNECT=zk\nKAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://kafka1:9092",
         "KAFKA_PROCESS_ROLES=broker\nKAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1",
         "ZOOKEEPER_CONNECT=zk",
