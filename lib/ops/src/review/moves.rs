@@ -47,9 +47,11 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
         {
             review.refuse(reason, &[elections::ELECT_FIRST]);
         }
-        state
-            .own_moves
-            .insert(name.clone(), throttle.is_none() && bytes.is_some_and(|bytes| bytes <= ONE_FETCH_BYTES));
+
+        // A throttle cannot delay a replica that has nothing to copy.
+        let is_brief =
+            bytes.is_some_and(|bytes| bytes == 0 || throttle.is_none() && bytes <= ONE_FETCH_BYTES);
+        state.own_moves.insert(name.clone(), is_brief);
     }
     step
 }

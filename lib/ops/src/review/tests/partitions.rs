@@ -125,6 +125,17 @@ fn brief_copy_that_stops_writes_needs_no_confirmation() {
 }
 
 #[test]
+fn throttled_copy_that_stops_writes_needs_a_confirmation_unless_it_is_empty() {
+    let risk = |bytes| {
+        let Change::MoveReplicas(mut moves) = moved(&[1], &[1, 2], bytes) else { unreachable!() };
+        moves.how.throttle = Some(50 << 20);
+        of(&cluster(&[1], &[1], 2), [Change::MoveReplicas(moves)]).risk
+    };
+    assert_eq!(risk(0), Risk::Careful);
+    assert_eq!(risk(100), Risk::Lossy);
+}
+
+#[test]
 fn higher_minimum_waits_only_for_a_reassignment_that_can_satisfy_it() {
     let mut state = moving(cluster(&[1], &[1], 1), &[1, 2, 3]);
     let waiting = of(&state, [config(MIN_ISR, "1", "2")]);
