@@ -9,15 +9,14 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget};
 use kr_client::{Client, Route};
-use kr_text::shell;
 use kr_wire::api::ApiKey;
 use tokio::time::Instant;
 
 use super::key_change::{KeyChange, TargetName, add_fallback, lacks_fallback};
+use super::unknown_key;
 use crate::error::OpsError;
 use crate::observer::{Observer, warn_each};
 use crate::report::{Failure, Report};
-use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES};
 
 /// Values with the values that would apply without them.
 const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation: false, keys: None };
@@ -67,13 +66,17 @@ pub async fn add_expected_effects(
             match (target, change.is_known) {
                 // A typing error would otherwise remain unnoticed, because no request is sent.
                 (ConfigTarget::Topic(_), false) if change.is_idle() => {
-                    report.failures.push(unknown_key(name(target), target, &edit.name));
+                    report.failures.push(unknown_key::failure(name(target), target, &edit.name, &configs));
                     continue;
                 }
-                // Brokers accept unknown configs for plugins. They list throttles only if they are set.
-                (ConfigTarget::Broker(_), false) if is_throttle(&edit.name) => {}
-                (ConfigTarget::Topic(_) | ConfigTarget::Broker(_), false) => {
-                    unknown.push(format!("{target} has no config \"{}\" yet", edit.name));
+                (ConfigTarget::Topic(_), false) => {
+                    unknown.push(unknown_key::warning(target, &edit.name, &configs))
+                }
+                // Brokers accept unknown configs for plugins.
+                (ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault, _)
+                    if unknown_key::lacks_effect(edit, &configs) =>
+                {
+                    unknown.push(unknown_key::warning(target, &edit.name, &configs));
                 }
                 _ => {}
             }
@@ -127,24 +130,6 @@ fn add_defaults(configs: &mut Vec<ConfigEntry>, of_broker: &[ConfigEntry]) {
             }
         }
     }
-}
-
-fn is_throttle(key: &str) -> bool {
-    key == DIRECTORY_RATE || RATES.contains(&key)
-}
-
-fn unknown_key(name: String, target: &ConfigTarget, key: &str) -> Failure {
-    let operand = shell::operand(&target.resource().1);
-    let command = match target {
-        ConfigTarget::Topic(_) => format!("`kr topic config get {operand} --all`"),
-        ConfigTarget::Group(_) => format!("`kr group config get {operand}`"),
-        ConfigTarget::Broker(_) => format!("`kr broker config get {operand} --all`"),
-        ConfigTarget::BrokerDefault => "`kr broker config get --default --all`".to_owned(),
-        ConfigTarget::BrokerLogger(_) => format!("`kr broker logger list {operand}`"),
-        ConfigTarget::ClientMetrics(_) => format!("`kr client-metrics describe {operand}`"),
-    };
-    Failure::new("UNKNOWN_CONFIG", name, format!("{target} has no config \"{key}\""))
-        .hint(format!("list them with {command}"))
 }
 
 /// Groups edits by their resource.

@@ -3,3 +3,4 @@
 pub mod edit;
 pub mod entity;
 pub mod key_change;
+pub mod unknown_key;

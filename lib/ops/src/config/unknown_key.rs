@@ -1,0 +1,100 @@
+//! Messages about a config that a resource does not have, with the name that the user probably meant.
+//!
+//! Brokers store any key, because plugins may read it. So a mistyped key is accepted, and has no effect.
+
+use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigTarget};
+use kr_kafka::configs::{broker_key, broker_keys, topic_key};
+use kr_kafka::properties::keys;
+use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES};
+use kr_text::shell;
+use kr_text::spelling::nearest;
+
+use crate::report::Failure;
+
+/// Returns true if an edit of a broker config names a key that neither the broker nor Apache Kafka knows. `configs` are
+/// those that the cluster reports.
+pub(super) fn lacks_effect(edit: &ConfigEdit, configs: &[ConfigEntry]) -> bool {
+    let reported = configs.iter().find(|config| config.name == edit.name);
+    let is_defined = match (reported, &edit.op) {
+        // Removing a key that was stored by mistake is the remedy.
+        (Some(_), ConfigOp::Unset) => true,
+        // A broker that does not know a stored key treats it as a secret.
+        (Some(config), _) => !config.is_sensitive,
+        (None, _) => false,
+    };
+    !is_defined && !is_of_kafka(&edit.name)
+}
+
+/// Returns true for a broker config of Apache Kafka. Brokers report throttles and the keys of listeners only if they are set.
+fn is_of_kafka(key: &str) -> bool {
+    let is_throttle = key == DIRECTORY_RATE || RATES.contains(&key);
+    is_throttle || keys::is_provider_setting(key) || broker_key(keys::base_name(key)).is_some()
+}
+
+/// Returns the warning for a key that the resource does not have.
+pub fn warning(target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> String {
+    let fact = match target {
+        ConfigTarget::BrokerDefault => format!("the brokers have no config \"{key}\""),
+        _ => format!("{target} has no config \"{key}\""),
+    };
+    match meant_key(target, key, configs) {
+        Some(meant) => format!("{fact}; did you mean {meant}?"),
+        None => fact,
+    }
+}
+
+/// Returns the failure for a key that the resource does not have.
+pub(super) fn failure(name: String, target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> Failure {
+    let operand = shell::operand(&target.resource().1);
+    let command = match target {
+        ConfigTarget::Topic(_) => format!("`kr topic config get {operand} --all`"),
+        ConfigTarget::Group(_) => format!("`kr group config get {operand}`"),
+        ConfigTarget::Broker(_) => format!("`kr broker config get {operand} --all`"),
+        ConfigTarget::BrokerDefault => "`kr broker config get --default --all`".to_owned(),
+        ConfigTarget::BrokerLogger(_) => format!("`kr broker logger list {operand}`"),
+        ConfigTarget::ClientMetrics(_) => format!("`kr client-metrics describe {operand}`"),
+    };
+    Failure::new("UNKNOWN_CONFIG", name, warning(target, key, configs))
+        .hint(format!("list them with {command}"))
+}
+
+/// Returns the broker's name for a topic config, or else the most similar name.
+fn meant_key<'a>(target: &ConfigTarget, key: &str, configs: &'a [ConfigEntry]) -> Option<&'a str> {
+    let reported = configs.iter().map(|config| config.name.as_str());
+    if !matches!(target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) {
+        return nearest(key, reported);
+    }
+
+    let of_topic_key = topic_key(key).and_then(|key| key.synonyms.first().copied());
+    of_topic_key.or_else(|| nearest(key, reported.chain(broker_keys().map(|key| key.name))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mistyped_key_and_topic_key_get_the_name_of_the_broker_config() {
+        for (key, meant) in
+            [("min.insync.replica", "min.insync.replicas"), ("max.message.bytes", "message.max.bytes")]
+        {
+            assert!(lacks_effect(&ConfigEdit::set(key, "2"), &[]), "{key}");
+            assert_eq!(
+                warning(&ConfigTarget::BrokerDefault, key, &[]),
+                format!("the brokers have no config \"{key}\"; did you mean {meant}?")
+            );
+        }
+    }
+
+    #[test]
+    fn keys_that_brokers_report_only_if_set_have_an_effect() {
+        for key in [
+            "leader.replication.throttled.rate",
+            "listener.name.inner.ssl.keystore.location",
+            "listener.name.inner.plain.sasl.jaas.config",
+            "min.insync.replicas",
+        ] {
+            assert!(!lacks_effect(&ConfigEdit::set(key, "2"), &[]), "{key}");
+        }
+    }
+}
