@@ -4,6 +4,7 @@
 //! [`plan`] computes the changes that make a cluster match. Nothing here sends a request or resolves a secret.
 
 pub mod config_value;
+mod lines;
 pub mod local_copy;
 mod model;
 mod origin;

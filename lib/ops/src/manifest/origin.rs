@@ -1,14 +1,12 @@
 //! Positions in files, and the errors that name them.
 //!
-//! The YAML parser reports a line only with an error. So a position is kept as a path of keys, and its line is found when
-//! it is printed: the text is parsed again, up to an error that is raised at that path.
+//! A position is kept as a path of keys. Its line is looked up only when it is printed ([`super::lines`]).
 
 use std::fmt::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use serde::de::{DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use super::lines::LineIndex;
 
 /// Text of a file.
 #[derive(Debug)]
@@ -17,12 +15,13 @@ pub struct Source {
     pub name: String,
     /// Decoded content.
     pub text: String,
+    lines: OnceLock<LineIndex>,
 }
 
 impl Source {
     /// Creates a source.
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
-        Self { name: name.into(), text: text.into() }
+        Self { name: name.into(), text: text.into(), lines: OnceLock::new() }
     }
 }
 
@@ -70,15 +69,9 @@ impl Origin {
     }
 
     fn line(&self) -> Option<usize> {
-        let mut earlier = self.document?;
-        for document in serde_norway::Deserializer::from_str(&self.source.text) {
-            if earlier > 0 {
-                earlier -= usize::from(Option::<IgnoredAny>::deserialize(document).ok()?.is_some());
-            } else if let Err(found) = PathFinder(&self.path).deserialize(document) {
-                return found.location().map(|location| location.line());
-            }
-        }
-        None
+        let document = self.document?;
+        let lines = self.source.lines.get_or_init(|| LineIndex::of(&self.source.text));
+        lines.line(document, &self.path)
     }
 
     fn write(&self, line: Option<usize>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -104,7 +97,7 @@ impl fmt::Display for Origin {
     }
 }
 
-/// Mistake in a file. Displaying it parses the file again, so callers print only the first few.
+/// Mistake in a file.
 #[derive(Clone, Debug)]
 pub struct FileError {
     origin: Origin,
@@ -131,79 +124,3 @@ impl fmt::Display for FileError {
 }
 
 impl std::error::Error for FileError {}
-
-/// Fails at the end of a path, or at its last value that exists. Only an empty value is no error.
-struct PathFinder<'a>(&'a [Step]);
-
-impl<'de> DeserializeSeed<'de> for PathFinder<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for PathFinder<'_> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("nothing")
-    }
-
-    fn visit_unit<E: Error>(self) -> Result<(), E> {
-        Ok(())
-    }
-
-    fn visit_none<E: Error>(self) -> Result<(), E> {
-        Ok(())
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
-        if let [Step::Index(index), rest @ ..] = self.0 {
-            for _ in 0..*index {
-                list.next_element::<IgnoredAny>()?;
-            }
-            list.next_element_seed(PathFinder(rest))?;
-        }
-        Err(A::Error::custom("found"))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut mapping: A) -> Result<(), A::Error> {
-        if let [Step::Key(key), rest @ ..] = self.0 {
-            while let Some(is_wanted) = mapping.next_key_seed(KeyFinder { key, is_last: rest.is_empty() })? {
-                if is_wanted {
-                    mapping.next_value_seed(PathFinder(rest))?;
-                } else {
-                    mapping.next_value::<IgnoredAny>()?;
-                }
-            }
-        }
-        Err(A::Error::custom("found"))
-    }
-}
-
-/// Returns true for the key of a step, and fails at the key of the last step.
-struct KeyFinder<'a> {
-    key: &'a str,
-    is_last: bool,
-}
-
-impl<'de> DeserializeSeed<'de> for KeyFinder<'_> {
-    type Value = bool;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<bool, D::Error> {
-        deserializer.deserialize_str(self)
-    }
-}
-
-impl Visitor<'_> for KeyFinder<'_> {
-    type Value = bool;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a key")
-    }
-
-    fn visit_str<E: Error>(self, key: &str) -> Result<bool, E> {
-        if key == self.key && self.is_last { Err(E::custom("found")) } else { Ok(key == self.key) }
-    }
-}
