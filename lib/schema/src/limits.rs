@@ -8,6 +8,10 @@ pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 /// Maximum number of values in a schema and its references. Each needs about 200 bytes.
 pub(crate) const MAX_SCHEMA_VALUES: usize = 700_000;
 
+/// Maximum number of tokens in a Protobuf schema and its imports. The compiler needs up to 500 bytes for each. A field has
+/// about five.
+pub(crate) const MAX_PROTOBUF_TOKENS: usize = 400_000;
+
 /// Returns an upper bound for the values in the text of a schema. A list or an object counts as three.
 pub(crate) fn value_count(text: &str) -> usize {
     let weight = |byte| match byte {

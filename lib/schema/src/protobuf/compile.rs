@@ -22,6 +22,10 @@ use crate::reference::Import;
 /// Name of the schema's own file, as in Confluent's registry.
 const ROOT: &str = "default";
 
+/// Size of a text above which the positions of its declarations are dropped. They take most of the memory, and only add
+/// line numbers to errors about names and types.
+const POSITIONS_MAX_BYTES: usize = 256 << 10;
+
 /// Parsed files by their import paths.
 #[derive(Clone, Default)]
 struct Files(BTreeMap<String, File>);
@@ -81,7 +85,8 @@ fn compile_with(
     // The first run had the positions for errors. They would point to the wrong lines after moving the entries.
     let mut moved = FileDescriptorProto { source_code_info: None, ..root.file_descriptor_proto().clone() };
     moved.message_type.iter_mut().for_each(move_map_entries_last);
-    if root.source().is_none() || moved.message_type == root.file_descriptor_proto().message_type {
+    let is_descriptor = BASE64_STANDARD.decode(text.trim_start_matches('\u{feff}').trim()).is_ok();
+    if is_descriptor || moved.message_type == root.file_descriptor_proto().message_type {
         return Ok(compiled);
     }
     files.0.insert(ROOT.to_owned(), Parsed(moved.into(), rewritten).finish()?);
@@ -130,10 +135,19 @@ fn parse(name: &str, text: &str, text_options: TextOptions) -> Result<Parsed, Sc
             (File::from_source(name, &rewritten.text).map_err(|error| invalid(&error))?, rewritten)
         }
     };
+    let file = if text.len() > POSITIONS_MAX_BYTES && file.source().is_some() {
+        without_positions(&file)
+    } else {
+        file
+    };
     if has_deep_option(&file.file_descriptor_proto().transcode_to_dynamic()) {
         return Err(SchemaError::Invalid(format!("an option is nested more than {MAX_DEPTH} levels deep")));
     }
     Ok(Parsed(file, rewritten))
+}
+
+fn without_positions(file: &File) -> File {
+    FileDescriptorProto { source_code_info: None, ..file.file_descriptor_proto().clone() }.into()
 }
 
 fn from_base64(name: &str, text: &str) -> Result<Option<File>, SchemaError> {

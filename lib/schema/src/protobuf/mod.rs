@@ -17,6 +17,7 @@ mod indexes;
 mod layout;
 mod print;
 mod rewrite;
+mod size;
 mod spelling;
 #[cfg(test)]
 mod tests;
@@ -63,6 +64,7 @@ impl ProtobufSchema {
     }
 
     pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, SchemaError> {
+        size::check_texts(imports.iter().map(|import| import.text.as_str()).chain([text]))?;
         compile::compile(text, imports).map(ProtobufSchema::new)
     }
 
@@ -73,6 +75,8 @@ impl ProtobufSchema {
         if bytes.len() > MAX_IMPORT_BYTES {
             return Err(invalid(&format!("it is larger than {} MiB", MAX_IMPORT_BYTES >> 20)));
         }
+        size::check_descriptor(bytes)?;
+
         // A set that was written without `--include_imports` often lacks only Google's files, which this pool has.
         let mut pool = DescriptorPool::global();
         let built_in = pool.files().len();

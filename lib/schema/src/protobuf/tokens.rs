@@ -29,24 +29,27 @@ fn is_letter(c: char) -> bool {
 
 /// Returns the tokens of a text, without blanks and comments.
 pub(super) fn split(text: &str) -> Vec<Token<'_>> {
-    let (mut tokens, mut rest) = (Vec::new(), text.trim_start());
-    while let Some(first) = rest.chars().next() {
-        let is_comment = rest.starts_with("//") || rest.starts_with("/*");
-        let length = match first {
+    iter(text).collect()
+}
+
+/// Like [`split`], without keeping the tokens.
+pub(super) fn iter(text: &str) -> impl Iterator<Item = Token<'_>> {
+    let mut rest = text.trim_start();
+    let with_comments = std::iter::from_fn(move || {
+        let length = match rest.chars().next()? {
             _ if rest.starts_with("//") => rest.find('\n'),
-            _ if is_comment => rest[2..].find("*/").map(|end| end + 4),
+            _ if rest.starts_with("/*") => rest[2..].find("*/").map(|end| end + 4),
             '"' | '\'' => string_length(rest),
             '0'..='9' => rest.find(|c| !is_letter(c) && c != '.'),
-            _ if is_letter(first) => rest.find(|c| !is_letter(c)),
-            _ => Some(first.len_utf8()),
+            first if is_letter(first) => rest.find(|c| !is_letter(c)),
+            first => Some(first.len_utf8()),
         };
+        let start = text.len() - rest.len();
         let (token, after) = rest.split_at(length.unwrap_or(rest.len()));
-        if !is_comment {
-            tokens.push(Token { text: token, start: text.len() - rest.len() });
-        }
         rest = after.trim_start();
-    }
-    tokens
+        Some(Token { text: token, start })
+    });
+    with_comments.filter(|token| !token.text.starts_with("//") && !token.text.starts_with("/*"))
 }
 
 /// Returns `None` for a string that does not end in its line.
