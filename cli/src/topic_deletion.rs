@@ -72,7 +72,7 @@ impl TopicDeleteRow {
 impl Item for TopicDeleteRow {
     const KIND: &'static str = "kr.topic.delete/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS", |row| Cell::number(row.partitions)),
         ("RECORDS", |row| Cell::maybe(row.records)),
         ("SIZE", |row| Cell::maybe(row.replica_bytes.map(human_bytes))),

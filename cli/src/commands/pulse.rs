@@ -397,9 +397,9 @@ impl Pulse {
                     (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
                     (false, false) => Cell::text("up").styled(TextStyle::Good),
                 }),
-                ("LEADS", |row| Cell::number(row.leads)),
+                ("LEADERS|LEADS", |row| Cell::number(row.leads)),
                 ("REPLICAS", |row| Cell::number(row.replicas)),
-                ("NOT IN ISR", |row| Cell::number(row.lagging)),
+                ("OUT OF SYNC|NOT IN ISR", |row| Cell::number(row.lagging)),
                 ("METADATA LAG", |row| Cell::maybe(row.metadata_lag)),
             ],
         )

@@ -137,7 +137,7 @@ fn add_hidden_fields(page: &mut Page, fields: &ItemFields) {
     for table in tables(page) {
         if is_only && !table.has_wide_columns() && table.len() == fields.items.len() {
             for name in &fields.names {
-                let is_shown = table.head().iter().any(|head| normal(head) == normal(name));
+                let is_shown = table.column(name).is_some();
                 let mut values = fields.items.iter().map(|item| resolve(item, name));
                 let is_plain = values.clone().all(|value| !value.is_object() && !value.is_array());
                 let is_known = values.any(|value| !value.is_null());

@@ -2,10 +2,12 @@
 //!
 //! ```text
 //! const COLUMNS: Columns<Self> = &[
-//!     ("NAME", |row| Cell::text(&row.name)),
+//!     ("TOPIC|NAME", |row| Cell::text(&row.name)),
 //!     ("PARTITIONS", |row| Cell::number(row.partitions)),
 //! ];
 //! ```
+//! One thing has the same heading in all tables. The name after `|` is that of an earlier release, which `--columns` and
+//! `--sort-by` still accept.
 
 use super::{Cell, Table};
 
@@ -18,7 +20,7 @@ pub type Columns<T> = &'static [Column<'static, T>];
 impl Table {
     /// Creates a table with one row for each item.
     pub fn of_items<'a, T: 'a>(items: impl IntoIterator<Item = &'a T>, columns: &[Column<'_, T>]) -> Self {
-        let mut table = Self::of(columns.iter().map(|(heading, _)| (*heading).to_owned()).collect());
+        let mut table = Self::with_former_headings(columns.iter().map(|(heading, _)| *heading));
         for item in items {
             table.push(columns.iter().map(|(_, cell)| cell(item)).collect());
         }

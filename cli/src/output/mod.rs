@@ -42,6 +42,9 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
     /// Columns of the table for people, which has one row per item.
     const COLUMNS: Columns<Self> = &[];
 
+    /// Headings of the columns that are left out if no row has a value.
+    const OPTIONAL_COLUMNS: &[&str] = &[];
+
     /// Text for people if there are no items. If it is empty, they see the column headings.
     const IF_EMPTY: &'static str = "";
 
@@ -52,7 +55,7 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
 
     /// Writes all items to a page for people. Output that is more than one table needs its own implementation.
     fn write(items: &[Self], page: &mut Page) {
-        let table = Table::of_items(items, Self::COLUMNS);
+        let table = Table::of_items(items, Self::COLUMNS).wide_if_empty(Self::OPTIONAL_COLUMNS);
         if Self::IF_EMPTY.is_empty() { page.table(&table) } else { page.table_or(&table, Self::IF_EMPTY) }
     }
 

@@ -135,19 +135,56 @@ pub struct Table {
     rows: Arc<Vec<Vec<Cell>>>,
     /// Number of columns that are shown without `-o wide`.
     shown: usize,
+    /// Further columns that are only shown with `-o wide`, by their headings.
+    wide: Vec<&'static str>,
+    /// Headings of earlier releases, each with the current one.
+    former: Vec<(String, String)>,
 }
 
 impl Table {
     /// Creates an empty table with these column headings.
     pub fn new<const N: usize>(head: [&'static str; N]) -> Self {
-        Self::of(head.map(str::to_owned).to_vec())
+        Self::with_former_headings(head.into_iter())
     }
 
     /// Creates an empty table whose column headings are only known at run time.
     pub fn of(head: Vec<String>) -> Self {
         let shown = head.len();
         let head = head.iter().map(|name| escape(name).into_owned()).collect();
-        Self { head, rows: Arc::default(), shown }
+        Self { head, rows: Arc::default(), shown, wide: Vec::new(), former: Vec::new() }
+    }
+
+    /// Creates an empty table. A heading may be followed by `|` and its name in earlier releases.
+    pub(super) fn with_former_headings<'a>(headings: impl Iterator<Item = &'a str>) -> Self {
+        let mut head = Vec::new();
+        let mut former = Vec::new();
+        for heading in headings {
+            let current = current_heading(heading);
+            head.push(current.to_owned());
+            former.extend(heading.split('|').skip(1).map(|old| (normal(old), normal(current))));
+        }
+        Self { former, ..Self::of(head) }
+    }
+
+    /// Shows these columns only with `-o wide` or `--columns`.
+    #[must_use]
+    pub fn wide_only(mut self, headings: &[&'static str]) -> Self {
+        self.wide.extend(headings);
+        self
+    }
+
+    /// Like [`Table::wide_only`], for those of the columns in which no row has a value.
+    #[must_use]
+    pub fn wide_if_empty(self, headings: &[&'static str]) -> Self {
+        let is_empty = |heading: &&'static str| {
+            let cells = self
+                .column(heading)
+                .into_iter()
+                .flat_map(|at| self.rows.iter().filter_map(move |row| row.get(at)));
+            cells.map(|cell| cell.text.as_str()).all(|text| text.is_empty() || text == "-")
+        };
+        let empty: Vec<&'static str> = headings.iter().copied().filter(is_empty).collect();
+        self.wide_only(&empty)
     }
 
     /// Shows the columns after the first `shown` only with `-o wide` or `--columns`.
@@ -203,22 +240,32 @@ impl Table {
         self.shown < self.head.len()
     }
 
-    /// Returns the index of the column with this name.
+    /// Returns the index of the column with this name, or with this name in an earlier release.
     pub(super) fn column(&self, name: &str) -> Option<usize> {
         let name = normal(name);
-        self.head.iter().position(|head| normal(head) == name)
+        let renamed = self.former.iter().find(|(former, _)| *former == name);
+        let name = renamed.map_or(&name, |(_, current)| current);
+        self.head.iter().position(|head| normal(head) == *name)
     }
 
-    /// Returns each row as a JSON object with the normalised headings as keys.
+    /// Returns each row as a JSON object. The keys are the normalised headings, also those of earlier releases.
     pub(super) fn objects(&self) -> impl Iterator<Item = Map<String, Value>> {
-        let keys = || self.head.iter().map(|head| normal(head));
-        self.rows.iter().map(move |row| keys().zip(row.iter().map(Cell::value)).collect())
+        let current = self.head.iter().map(|head| normal(head)).zip(0..);
+        let former =
+            self.former.iter().filter_map(|(former, _)| Some((former.clone(), self.column(former)?)));
+        let keys: Vec<(String, usize)> = current.chain(former).collect();
+        self.rows.iter().map(move |row| {
+            keys.iter().filter_map(|(key, column)| Some((key.clone(), row.get(*column)?.value()))).collect()
+        })
     }
 
     /// Removes the columns that are only shown with `-o wide`.
     pub(super) fn narrow(&mut self) {
-        self.head.truncate(self.shown);
-        Arc::make_mut(&mut self.rows).iter_mut().for_each(|row| row.truncate(self.shown));
+        let kept: Vec<usize> =
+            (0..self.shown).filter(|at| !self.wide.contains(&self.head[*at].as_str())).collect();
+        if kept.len() < self.head.len() {
+            self.select(&kept);
+        }
     }
 
     /// Shows all columns, including those for `-o wide`.
@@ -426,6 +473,11 @@ impl Table {
     }
 }
 
+/// Returns a heading without its names in earlier releases.
+fn current_heading(heading: &str) -> &str {
+    heading.split('|').next().unwrap_or(heading)
+}
+
 /// Returns the lines that comfy-table draws, with colours and without trailing blanks.
 fn drawn_lines(table: &comfy_table::Table, coloured: bool) -> String {
     table.lines().map(|line| marks::paint(line.trim_end(), coloured) + "\n").collect()
@@ -597,5 +649,24 @@ mod tests {
         }
         table.sort_by_column(0, false);
         assert_eq!(table.render(false), "AGE\n9 ms ago\n10 ms ago\nnever\n-\n");
+    }
+
+    #[test]
+    fn heading_of_an_earlier_release_selects_the_renamed_column() {
+        let mut table = Table::new(["TOPIC|NAME", "OUTCOME|NOTE"]);
+        table.row([Cell::text("orders"), Cell::text("set")]);
+        assert_eq!(table.head(), ["TOPIC", "OUTCOME"]);
+        assert_eq!(["note", "OUTCOME", "name"].map(|name| table.column(name)), [Some(1), Some(1), Some(0)]);
+        assert_eq!(table.objects().next().unwrap()["note"], "set");
+    }
+
+    #[test]
+    fn optional_column_is_left_out_only_if_it_is_empty() {
+        let mut table = Table::new(["A", "B", "C"]);
+        table.row([Cell::text("-"), Cell::text("-"), Cell::text("-")]);
+        table.row([Cell::text("-"), Cell::text("-"), Cell::text("1")]);
+        let mut table = table.wide_if_empty(&["B", "C"]);
+        table.narrow();
+        assert_eq!(table.head(), ["A", "C"]);
     }
 }

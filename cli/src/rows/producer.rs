@@ -66,7 +66,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = &'a ProducerRow>) -> Table {
         &[
             ("TOPIC", |row| Cell::text(&row.topic)),
             ("PARTITION", |row| Cell::number(row.partition)),
-            ("PRODUCER", |row| Cell::number(row.producer_id)),
+            ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
             ("EPOCH", |row| Cell::number(row.producer_epoch)),
             ("SEQUENCE", |row| Cell::maybe(row.last_sequence)),
             ("LAST WRITE", |row| Cell::text_or_dash(row.last_timestamp_ms.map(show_time))),

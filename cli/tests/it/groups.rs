@@ -57,9 +57,9 @@ fn group_is_described_with_members_and_lag() {
     Members      1
     Lag          2
 
-    TOPIC   PARTITION  COMMITTED  END  LAG  MEMBER    CLIENT  HOST
-    orders          0          1    3    2  member-1  tester  /127.0.0.1
-    orders          1          -    0    -  member-1  tester  /127.0.0.1
+    TOPIC   PARTITION  COMMITTED  END  LAG  MEMBER    CLIENT ID  HOST
+    orders          0          1    3    2  member-1  tester     /127.0.0.1
+    orders          1          -    0    -  member-1  tester     /127.0.0.1
     ");
     let document = json(&kr_on(&cluster, &["group", "describe", "billing", "-o", "json"]));
     assert_eq!(document["kind"], "kr.group.describe/v1");
@@ -93,8 +93,8 @@ fn sections_select_the_displayed_parts() {
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
     Group billing
-    MEMBER    CLIENT  EPOCH  CURRENT            TARGET
-    member-1  tester      -  orders-0,orders-1  -
+    MEMBER    CLIENT ID  EPOCH  CURRENT            TARGET
+    member-1  tester         -  orders-0,orders-1  -
 
     TOPIC   PARTITION  COMMITTED  LEADER EPOCH  START  STABLE END  END  LAG  METADATA
     orders          0          1             -      0           3    3    2  -

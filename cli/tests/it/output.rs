@@ -54,7 +54,7 @@ fn table_has_one_header_and_fixed_column_order() {
     let cluster = cluster();
     let wide = kr_on(&cluster, &["topic", "list", "-o", "wide"]).stdout;
     assert_eq!(wide.lines().count(), 3);
-    assert!(wide.starts_with("NAME "), "{wide}");
+    assert!(wide.starts_with("TOPIC ") && !wide.contains("NAME"), "{wide}");
     let list = |args: &[&str]| kr_on(&cluster, &[&["topic", "list"], args].concat());
     assert_eq!(
         list(&["--sort-by", "partitions", "--columns", "PARTITIONS,NAME"]).stdout,

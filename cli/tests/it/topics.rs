@@ -53,9 +53,9 @@ fn list_shows_health_and_hides_internal_topics() {
     let cluster = cluster();
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "list"]).page(), @"
     [exit 0]
-    NAME        PARTITIONS  REPLICAS  HEALTH
-    orders               3         3  1 under-replicated
-    orders-dlq           1         3  1 offline
+    TOPIC       PARTITIONS  REPLICATION FACTOR  HEALTH
+    orders               3                   3  1 under-replicated
+    orders-dlq           1                   3  1 offline
     ");
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "--internal", "-o", "name"]).page(), @"
     [exit 0]
@@ -111,9 +111,9 @@ fn describe_shows_partitions_with_offsets() {
     cluster.state().topics.get_mut("orders").unwrap().configs = configs.into();
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "describe", "orders", "orders-dlq"]).page(), @"
     [exit 0]
-    TOPIC       ID                      PARTITIONS  REPLICAS  INTERNAL
-    orders      AAAAAAAAAAAAAAAAAAAACA           3         3  no
-    orders-dlq  AAAAAAAAAAAAAAAAAAAACQ           1         3  no
+    TOPIC       ID                      PARTITIONS  REPLICATION FACTOR  INTERNAL
+    orders      AAAAAAAAAAAAAAAAAAAACA           3                   3  no
+    orders-dlq  AAAAAAAAAAAAAAAAAAAACQ           1                   3  no
 
     TOPIC   CONFIG        VALUE  SOURCE
     orders  retention.ms  5      topic
@@ -179,8 +179,8 @@ fn create_reports_each_topic() {
     let ran = kr_on(&cluster, &["topic", "create", "new", "orders", "-p", "6", "-C", "retention.ms=1"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    NAME  PARTITIONS  REPLICAS  OUTCOME
-    new            6         3  created
+    TOPIC  PARTITIONS  REPLICATION FACTOR  OUTCOME
+    new             6                   3  created
     [stderr]
     error: cannot create topic "orders": a topic with this name already exists (TOPIC_ALREADY_EXISTS)
     hint: to accept this, use --if-not-exists
@@ -189,8 +189,8 @@ fn create_reports_each_topic() {
     let ran = kr_on(&cluster, &["topic", "create", "orders", "--if-not-exists"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
-    NAME    PARTITIONS  REPLICAS  OUTCOME
-    orders           -         -  exists
+    TOPIC   PARTITIONS  REPLICATION FACTOR  OUTCOME
+    orders           -                   -  exists
     ");
 }
 
@@ -251,7 +251,7 @@ fn delete_dry_run_shows_the_topics_and_sends_no_write() {
     let cluster = cluster();
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "delete", "orders", "--dry-run", "-q", "--columns", DELETED]).page(), @r#"
     [exit 0]
-    NAME    PARTITIONS  RECORDS  GROUPS  PRODUCERS  OUTCOME
+    TOPIC   PARTITIONS  RECORDS  GROUPS  PRODUCERS  OUTCOME
     orders           3        2       0          0  would be deleted
     [stderr]
     warning: deletes topic "orders" with at most 2 records
@@ -290,7 +290,7 @@ fn delete_reports_each_topic() {
     let ran = kr_on(&cluster, &["topic", "rm", "orders", "orders-dlq", "gone", "-y", "--columns", DELETED]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    NAME    PARTITIONS  RECORDS  GROUPS  PRODUCERS  OUTCOME
+    TOPIC   PARTITIONS  RECORDS  GROUPS  PRODUCERS  OUTCOME
     orders           3        2       0          0  deleted
     [stderr]
     warning: deletes 2 topics with an unknown number of records

@@ -56,7 +56,7 @@ impl BrokerRow {
 impl Item for BrokerRow {
     const KIND: &'static str = "kr.broker.list/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::number(row.id)),
+        ("BROKER|ID", |row| Cell::number(row.id)),
         ("ADDRESS", |row| Cell::text_or_dash(row.address.as_deref())),
         ("RACK", |row| Cell::text_or_dash(row.rack.as_deref())),
         ("STATE", |row| match (row.fenced, &row.address) {

@@ -34,7 +34,7 @@ struct BrokerUnregisterRow {
 impl Item for BrokerUnregisterRow {
     const KIND: &'static str = "kr.broker.unregister/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::number(row.id)),
+        ("BROKER|ID", |row| Cell::number(row.id)),
         ("REPLICAS LEFT", |row| Cell::number(row.replicas)),
         ("OUTCOME", |_| Cell::done("unregistered")),
     ];

@@ -40,7 +40,7 @@ impl ControllerRow {
 impl Item for ControllerRow {
     const KIND: &'static str = "kr.controller.list/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::number(row.id)),
+        ("NODE|ID", |row| Cell::number(row.id)),
         ("ADDRESS", |row| Cell::text_or_dash(row.address.as_deref())),
         ("QUORUM", |row| match row.quorum {
             Some(part) => Cell::text(part),
@@ -50,6 +50,7 @@ impl Item for ControllerRow {
         ("REGISTERED", |row| row.registered.map_or_else(|| Cell::text("-"), Cell::yes_or_no)),
         ("ALSO BROKER", |row| Cell::yes_or_no(row.broker)),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["DIRECTORY"];
     const IF_EMPTY: &str = "no controllers: the cluster uses ZooKeeper, or does not report them";
 }
 

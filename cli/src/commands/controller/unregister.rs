@@ -38,7 +38,7 @@ struct ControllerUnregisterRow {
 impl Item for ControllerUnregisterRow {
     const KIND: &'static str = "kr.controller.unregister/v1";
     const COLUMNS: Columns<Self> =
-        &[("ID", |row| Cell::number(row.id)), ("OUTCOME", |_| Cell::done("unregistered"))];
+        &[("NODE|ID", |row| Cell::number(row.id)), ("OUTCOME", |_| Cell::done("unregistered"))];
 }
 
 published!(ControllerUnregisterRow, "controller unregister");

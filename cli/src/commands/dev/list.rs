@@ -29,7 +29,7 @@ impl Item for DevClusterRow {
             }
         }),
         ("NODES", |row| Cell::number(row.nodes)),
-        ("BOOTSTRAP", |row| Cell::text(&row.bootstrap_servers)),
+        ("BOOTSTRAP SERVERS|BOOTSTRAP", |row| Cell::text(&row.bootstrap_servers)),
         ("DATA", |row| Cell::text(&row.data_dir)),
     ];
     const IF_EMPTY: &str = "no clusters; create one with `kr dev up`";

@@ -81,6 +81,7 @@ impl Item for HealedNodeRow {
         ("STATE", |row| Cell::text(&row.state)),
         ("NOTE", |row| process::unchanged_note(row.changed)),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["NOTE"];
 }
 
 published!(HealedNodeRow, "dev heal");

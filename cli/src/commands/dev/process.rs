@@ -124,6 +124,7 @@ impl Item for Outcome {
         ("STATE", |row| Cell::text(&row.state)),
         ("NOTE", Self::note),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["NOTE"];
 }
 
 published!(

@@ -125,7 +125,7 @@ fn nodes(nodes: &[NodeView]) -> Table {
             ("QUORUM", |row| Cell::text_or_dash(row.quorum.as_deref())),
             ("EPOCH", |row| Cell::maybe(row.epoch)),
             ("PARTITIONS", |row| Cell::maybe(row.partitions)),
-            ("LEADS", |row| Cell::maybe(row.leading)),
+            ("LEADERS|LEADS", |row| Cell::maybe(row.leading)),
             ("UNDER-REPLICATED", |row| Cell::maybe(row.under_replicated)),
         ],
     )

@@ -81,7 +81,7 @@ struct GroupConfigRow {
 impl Item for GroupConfigRow {
     const KIND: &'static str = "kr.group.config.get/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("CONFIG|NAME", |row| Cell::text(&row.name)),
         ("VALUE", |row| Cell::text_or_dash(row.value.as_deref())),
         ("SOURCE", |row| Cell::text(row.source)),
     ];
@@ -119,7 +119,7 @@ impl Item for GroupConfigChangeRow {
     const KIND: &'static str = "kr.group.config.set/v1";
     const COLUMNS: Columns<Self> = &[
         ("GROUP", |row| Cell::text(&row.group)),
-        ("NAME", |row| Cell::text(&row.name)),
+        ("CONFIG|NAME", |row| Cell::text(&row.name)),
         ("BEFORE", |row| Cell::text_or_dash(row.before.as_deref())),
         ("AFTER", |row| Cell::text_or_dash(row.after.as_deref())),
     ];

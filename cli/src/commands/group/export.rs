@@ -54,7 +54,7 @@ impl Item for ExportedOffsetRow {
         ("GROUP", |row| Cell::text(&row.group)),
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("PARTITION", |row| Cell::number(row.partition)),
-        ("OFFSET", |row| Cell::number(row.offset)),
+        ("COMMITTED|OFFSET", |row| Cell::number(row.offset)),
     ];
     const IF_EMPTY: &str = "no committed offsets";
 

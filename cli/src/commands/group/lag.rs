@@ -113,7 +113,8 @@ impl Item for GroupLag {
             let lines: Vec<_> =
                 topics.flat_map(|(group, topic)| PartitionLine::all_of(group, topic)).collect();
             page.csv_rows(&lines);
-            partitions_table(&lines)
+            let table = partitions_table(&lines);
+            if shows_time { table } else { table.wide_only(&["BEHIND", "BEHIND NEWEST"]) }
         } else {
             // CSV has no rows with totals, because a spreadsheet would count them twice.
             page.csv_rows(topics.map(|(group, topic)| TopicLine::of(group, topic)));

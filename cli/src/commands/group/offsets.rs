@@ -57,7 +57,7 @@ impl Item for OffsetDeleteRow {
         ("GROUP", |row| Cell::text(&row.group)),
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("PARTITION", |row| Cell::number(row.partition)),
-        ("OFFSET", |row| Cell::number(row.offset)),
+        ("COMMITTED|OFFSET", |row| Cell::number(row.offset)),
         ("OUTCOME", |_| Cell::done("deleted")),
     ];
     const IF_EMPTY: &str = "no matching offsets";

@@ -94,7 +94,7 @@ impl Item for NextRecordRow {
             (false, true) => Cell::text("done"),
             (false, false) => Cell::text("-"),
         }),
-        ("TIME", |row| Cell::text_or_dash(row.timestamp.map(show_time))),
+        ("TIMESTAMP|TIME", |row| Cell::text_or_dash(row.timestamp.map(show_time))),
         ("KEY", |row| data_cell(row.key.as_ref())),
         ("VALUE", |row| data_cell(row.value.as_ref())),
     ];

@@ -35,7 +35,7 @@ impl Item for LogdirReplicaRow {
     const KIND: &'static str = "kr.logdir.describe/v1";
     const COLUMNS: Columns<Self> = &[
         ("BROKER", |row| Cell::number(row.broker)),
-        ("DIR", |row| Cell::text(&row.dir)),
+        ("DIRECTORY|DIR", |row| Cell::text(&row.dir)),
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("PARTITION", |row| Cell::number(row.partition)),
         ("SIZE", |row| Cell::number(human_bytes(u64::try_from(row.bytes).unwrap_or(0)))),

@@ -70,7 +70,7 @@ impl Item for LogdirRow {
     const COLUMNS: Columns<Self> = &[
         ("BROKER", |row| Cell::maybe(row.broker)),
         ("TOPIC", |row| Cell::text_or_dash(row.topic.as_deref())),
-        ("DIR", |row| Cell::text_or_dash(row.dir.as_deref())),
+        ("DIRECTORY|DIR", |row| Cell::text_or_dash(row.dir.as_deref())),
         ("REPLICAS", |row| Cell::number(row.replicas)),
         ("SIZE", |row| Cell::number(human_bytes(row.bytes))),
         ("TOTAL", |row| bytes_cell(row.total_bytes)),
@@ -80,6 +80,7 @@ impl Item for LogdirRow {
             None => Cell::text("ok").styled(TextStyle::Good),
         }),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["TOPIC"];
     const IF_EMPTY: &str = "no matching log directories";
 
     fn name(&self) -> String {

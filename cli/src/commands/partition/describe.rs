@@ -109,7 +109,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Ta
                 (false, _) => Cell::text("dead").styled(TextStyle::Bad),
             }),
             ("END", |(_, replica)| Cell::maybe(replica.end_offset)),
-            ("BEHIND", |(_, replica)| Cell::maybe(replica.behind)),
+            ("LAG|BEHIND", |(_, replica)| Cell::maybe(replica.behind)),
             ("SIZE", |(_, replica)| Cell::maybe(replica.bytes.map(human_bytes))),
             ("DIRECTORY", |(_, replica)| {
                 Cell::text_or_dash(replica.directory.as_deref().or(replica.trouble.as_deref()))

@@ -57,7 +57,7 @@ struct VoterAddRow {
 impl Item for VoterAddRow {
     const KIND: &'static str = "kr.quorum.add/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::number(row.id)),
+        ("NODE|ID", |row| Cell::number(row.id)),
         ("DIRECTORY", |row| Cell::text(&row.directory_id)),
         ("ENDPOINTS", |row| Cell::text(row.endpoints.join(","))),
         ("VOTERS", |row| Cell::number(row.voters)),

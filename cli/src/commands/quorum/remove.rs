@@ -36,7 +36,7 @@ struct VoterRemoveRow {
 impl Item for VoterRemoveRow {
     const KIND: &'static str = "kr.quorum.remove/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::number(row.id)),
+        ("NODE|ID", |row| Cell::number(row.id)),
         ("VOTERS LEFT", |row| Cell::number(row.voters)),
         ("MAJORITY", |row| Cell::number(row.majority)),
         ("FOLLOWING", |row| Cell::number(row.following)),

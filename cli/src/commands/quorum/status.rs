@@ -60,7 +60,7 @@ fn table(replicas: &[Replica]) -> Table {
         &[
             ("NODE", |row| Cell::number(row.node)),
             ("ROLE", |row| Cell::text(row.role).styled_if(row.role == "leader", TextStyle::Good)),
-            ("LOG END", |row| Cell::maybe(row.log_end_offset)),
+            ("END|LOG END", |row| Cell::maybe(row.log_end_offset)),
             ("LAG", |row| Cell::maybe(row.lag)),
             ("LAST FETCH", |row| age_cell(row.last_fetch_age_ms)),
             ("CAUGHT UP", |row| age_cell(row.last_caught_up_age_ms)),

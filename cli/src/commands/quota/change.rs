@@ -85,6 +85,7 @@ impl Item for QuotaChangeRow {
         ("BEFORE", |row| Cell::maybe(row.before.map(number))),
         ("AFTER", |row| Cell::maybe(row.after.map(number))),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["USER", "CLIENT ID", "ADDRESS"];
     const IF_EMPTY: &str = "nothing to change";
 
     fn name(&self) -> String {

@@ -37,7 +37,7 @@ impl Item for ThrottleClearRow {
     const COLUMNS: Columns<Self> = &[
         ("TARGET", |row| Cell::text(&row.target)),
         ("CONFIG", |row| Cell::text(&row.key)),
-        ("WAS", |row| Cell::text(&row.was)),
+        ("BEFORE|WAS", |row| Cell::text(&row.was)),
     ];
     const IF_EMPTY: &str = "no throttles to remove";
 

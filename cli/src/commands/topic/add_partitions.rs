@@ -39,7 +39,7 @@ struct AddPartitionsRow {
 impl Item for AddPartitionsRow {
     const KIND: &'static str = "kr.topic.add-partitions/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS BEFORE", |row| Cell::number(row.partitions_before)),
         ("PARTITIONS", |row| Cell::number(row.partitions)),
         ("OUTCOME", |row| {

@@ -172,9 +172,9 @@ impl Item for TopicRow {
     fn write(items: &[Self], page: &mut Page) {
         let shows = items.first().map(|row| row.shows).unwrap_or_default();
         let columns: [(bool, Column<'_, Self>); 8] = [
-            (true, ("NAME", |row| Cell::text(&row.name))),
+            (true, ("TOPIC|NAME", |row| Cell::text(&row.name))),
             (true, ("PARTITIONS", |row| Cell::number(row.partitions))),
-            (true, ("REPLICAS", |row| Cell::number(row.replication_factor))),
+            (true, ("REPLICATION FACTOR|REPLICAS", |row| Cell::number(row.replication_factor))),
             (shows.count, ("RECORDS AT MOST", |row| Cell::maybe(row.records_at_most))),
             (shows.size, ("SIZE OF LEADERS", |row| Cell::maybe(row.leader_bytes.map(human_bytes)))),
             (shows.size, ("SIZE OF ALL REPLICAS", |row| Cell::maybe(row.replica_bytes.map(human_bytes)))),

@@ -52,7 +52,7 @@ impl Item for TransactionDescriptionRow {
     const COLUMNS: Columns<Self> = &[
         ("TRANSACTIONAL ID", |row| Cell::text(&row.transactional_id)),
         ("STATE", |row| Cell::text(&row.state)),
-        ("PRODUCER", |row| Cell::number(row.producer_id)),
+        ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
         ("EPOCH", |row| Cell::number(row.producer_epoch)),
         ("COORDINATOR", |row| Cell::maybe(row.coordinator)),
         ("TIMEOUT", |row| Cell::number(format!("{} ms", row.timeout_ms))),

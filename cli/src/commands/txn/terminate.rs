@@ -66,7 +66,7 @@ impl TerminateRow {
 impl Item for TerminateRow {
     const KIND: &'static str = "kr.txn.terminate/v1";
     const COLUMNS: Columns<Self> = &[
-        ("ID", |row| Cell::text(&row.id)),
+        ("TRANSACTIONAL ID|ID", |row| Cell::text(&row.id)),
         ("STATE", |row| Cell::text(&row.state)),
         ("PRODUCER ID", |row| Cell::number(row.producer_id)),
         ("EPOCH", |row| Cell::number(row.producer_epoch)),

@@ -38,7 +38,7 @@ struct UserDeleteRow {
 impl Item for UserDeleteRow {
     const KIND: &'static str = "kr.user.delete/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("USER|NAME", |row| Cell::text(&row.name)),
         ("MECHANISM", |row| Cell::text(row.mechanism)),
         ("ACLS LEFT", |row| Cell::maybe(row.acls)),
         ("OUTCOME", |_| Cell::done("deleted")),

@@ -38,7 +38,7 @@ impl UserRow {
         Table::of_items(
             &credentials.collect::<Vec<_>>(),
             &[
-                ("NAME", |(user, _)| Cell::text(&user.name)),
+                ("USER|NAME", |(user, _)| Cell::text(&user.name)),
                 ("MECHANISM", |(_, credential)| Cell::text(credential.mechanism)),
                 ("ITERATIONS", |(_, credential)| Cell::number(credential.iterations)),
             ],

@@ -59,7 +59,7 @@ struct UserSetRow {
 impl Item for UserSetRow {
     const KIND: &'static str = "kr.user.set/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("USER|NAME", |row| Cell::text(&row.name)),
         ("MECHANISM", |row| Cell::text(row.mechanism)),
         ("ITERATIONS", |row| Cell::number(row.iterations)),
         ("OUTCOME", |row| Cell::done(if row.replaced { "replaced" } else { "created" })),

@@ -58,3 +58,18 @@ fn lag_in_csv_has_a_number_or_nothing_in_each_cell() {
     billing,orders,2,,2,,
     ");
 }
+
+#[test]
+fn new_csv_columns_come_last() {
+    let released = include_str!("../../data/csv-columns.txt");
+    check_rule(reading_commands(), |row| {
+        let csv = TestRun::new().run(row.leaf, row.args, &["-o", "csv"]).stdout;
+        let header = csv.lines().next().unwrap_or_default();
+        let columns = released.lines().find_map(|line| line.strip_prefix(row.leaf)?.strip_prefix(": "));
+        match columns {
+            Some(columns) if format!("{header},").starts_with(&format!("{columns},")) => Ok(()),
+            Some(columns) => Err(format!("the columns {columns} have become {header}")),
+            None => Err(format!("add this line to csv-columns.txt:\n{}: {header}", row.leaf)),
+        }
+    });
+}

@@ -96,7 +96,7 @@ fn lag_table(offsets: &[OffsetRow]) -> Table {
             ("END", |row| Cell::maybe(row.end)),
             ("LAG", |row| lag_cell(row.lag)),
             ("MEMBER", |row| Cell::text_or_dash(row.member_id.as_ref())),
-            ("CLIENT", |row| Cell::text_or_dash(row.client_id.as_ref())),
+            ("CLIENT ID|CLIENT", |row| Cell::text_or_dash(row.client_id.as_ref())),
             ("HOST", |row| Cell::text_or_dash(row.host.as_ref())),
         ],
     )
@@ -118,7 +118,7 @@ fn idle_table(members: &[&MemberRow]) -> Table {
         members,
         &[
             ("IDLE MEMBER", |row| Cell::text(&row.member_id)),
-            ("CLIENT", |row| Cell::text(&row.client_id)),
+            ("CLIENT ID|CLIENT", |row| Cell::text(&row.client_id)),
             ("HOST", |row| Cell::text(&row.host)),
         ],
     )
@@ -131,7 +131,7 @@ fn members_table(group: &Description) -> Table {
         &[
             ("MEMBER", |(_, member)| Cell::text(&member.member_id)),
             ("INSTANCE", |(_, member)| Cell::text_or_dash(member.instance_id.as_ref())),
-            ("CLIENT", |(_, member)| Cell::text(&member.client_id)),
+            ("CLIENT ID|CLIENT", |(_, member)| Cell::text(&member.client_id)),
             ("HOST", |(_, member)| Cell::text(&member.host)),
             ("RACK", |(_, member)| Cell::text_or_dash(member.rack.as_ref())),
             ("EPOCH", |(_, member)| Cell::maybe(member.epoch)),
@@ -157,7 +157,7 @@ fn assignment_table(members: &[MemberRow]) -> Table {
         members,
         &[
             ("MEMBER", |row| Cell::text(&row.member_id)),
-            ("CLIENT", |row| Cell::text(&row.client_id)),
+            ("CLIENT ID|CLIENT", |row| Cell::text(&row.client_id)),
             ("EPOCH", |row| Cell::maybe(row.epoch)),
             ("CURRENT", |row| Cell::list(row.partitions.iter().flatten())),
             ("TARGET", |row| Cell::list(row.target.iter().flatten())),

@@ -12,15 +12,17 @@ fn table<'a>(changes: impl Iterator<Item = &'a OffsetChange>) -> Table {
             ("GROUP", |row| Cell::text(&row.group)),
             ("TOPIC", |row| Cell::text(&row.topic)),
             ("PARTITION", |row| Cell::number(row.partition)),
-            ("CURRENT", |row| Cell::maybe(row.current)),
-            ("NEW", |row| Cell::number(row.new)),
+            ("BEFORE|CURRENT", |row| Cell::maybe(row.current)),
+            ("AFTER|NEW", |row| Cell::number(row.new)),
             ("READ AGAIN", |row| Cell::maybe(row.read_again)),
             ("SKIPPED", |row| Cell::maybe(row.skipped)),
             ("TIME BEFORE", |row| Cell::text_or_dash(row.current_record_ms.map(show_time))),
             ("TIME AFTER", |row| Cell::text_or_dash(row.new_record_ms.map(show_time))),
-            ("NOTE", note),
+            ("OUTCOME|NOTE", note),
         ],
     )
+    .wide_only(&["TIME BEFORE"])
+    .wide_if_empty(&["BEFORE", "READ AGAIN", "SKIPPED", "TIME AFTER"])
 }
 
 fn note(row: &OffsetChange) -> Cell {

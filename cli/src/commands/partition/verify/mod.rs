@@ -101,7 +101,7 @@ impl Item for PartitionVerifyRow {
         ("TO", |row| Cell::number(row.to_offset)),
         ("BATCHES", |row| Cell::number(row.batches)),
         ("SIZE", |row| Cell::number(human_bytes(row.bytes))),
-        ("RESULT", |row| row.result()),
+        ("OUTCOME|RESULT", |row| row.result()),
     ];
     const IF_EMPTY: &str = "no partitions";
 }

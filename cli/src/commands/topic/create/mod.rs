@@ -83,9 +83,9 @@ impl TopicCreateRow {
 impl Item for TopicCreateRow {
     const KIND: &'static str = "kr.topic.create/v1";
     const COLUMNS: Columns<Self> = &[
-        ("NAME", |row| Cell::text(&row.name)),
+        ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS", |row| Cell::maybe(row.partitions)),
-        ("REPLICAS", |row| Cell::maybe(row.replication_factor)),
+        ("REPLICATION FACTOR|REPLICAS", |row| Cell::maybe(row.replication_factor)),
         ("OUTCOME", |row| if row.existed { Cell::text("exists") } else { Cell::done("created") }),
     ];
 }

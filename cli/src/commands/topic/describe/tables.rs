@@ -13,7 +13,7 @@ pub(super) fn summary(items: &[Description]) -> Table {
             ("TOPIC", |row| Cell::text(&row.name)),
             ("ID", |row| Cell::text_or_dash(row.id.as_deref())),
             ("PARTITIONS", |row| Cell::number(row.partitions.len())),
-            ("REPLICAS", |row| Cell::number(row.replication_factor)),
+            ("REPLICATION FACTOR|REPLICAS", |row| Cell::number(row.replication_factor)),
             ("INTERNAL", |row| Cell::yes_or_no(row.internal)),
         ],
     )
