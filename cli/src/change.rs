@@ -7,7 +7,7 @@
 //! ```
 //! Copies of records and changes of a schema registry bring their own sender to [`make`] or [`carry_out`].
 //!
-//! A dry run prints the whole verdict, and fails where the real run is known to fail.
+//! A dry run prints the verdict, and fails where the real run is known to fail.
 
 use std::pin::Pin;
 
@@ -90,18 +90,24 @@ fn document(review: &Review) -> serde_json::Value {
     })
 }
 
-/// Shows in a dry run what the question at a terminal would show.
+/// Shows in a dry run what the question at a terminal would show, except what the table of the result repeats.
 fn print_verdict(context: &mut Context, review: &Review) {
+    let has_table = context.view.format.is_for_people() && context.view.columns.is_empty();
+    let is_shown = |(index, _): &(usize, &String)| !has_table || !review.row_effects.contains(index);
+    let effects: Vec<&String> =
+        review.effects.iter().enumerate().filter(is_shown).map(|(_, text)| text).collect();
+
     let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
     context.note(&format!("would {}{needs}:", review.action));
-    let hidden = EFFECTS_MAX..review.effects.len().saturating_sub(EFFECTS_MAX);
-    for (index, effect) in review.effects.iter().enumerate() {
+    let hidden = EFFECTS_MAX..effects.len().saturating_sub(EFFECTS_MAX);
+    for (index, effect) in effects.iter().enumerate() {
         if !hidden.contains(&index) {
             context.note(&format!("  {effect}"));
         } else if index == hidden.start {
             context.note(&format!("  and {} more, which -o json lists", hidden.len()));
         }
     }
+
     context.io.ask.previewed(review.risk < Risk::Lossy);
     context.review = Some(document(review));
 }

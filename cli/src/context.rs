@@ -84,6 +84,8 @@ pub struct Context {
     pub(crate) last_incomplete: Vec<Incomplete>,
     /// Verdict of a dry run or a refusal, for the JSON document.
     pub(crate) review: Option<serde_json::Value>,
+    /// Hints for undoing the changes whose result has not been shown yet.
+    undo_hints: Vec<String>,
     /// Messages of the previous poll, which are not printed again.
     previous_messages: BTreeSet<String>,
     /// Messages of the current poll; `None` if the command does not poll.
@@ -130,6 +132,7 @@ impl Context {
             unknown: Vec::new(),
             last_incomplete: Vec::new(),
             review: None,
+            undo_hints: Vec::new(),
             previous_messages: BTreeSet::new(),
             current_messages: None,
             client: None,
@@ -406,7 +409,14 @@ impl Context {
         }
         self.print_incomplete();
         self.print_failures(report.failures);
+        self.print_undo_hints();
         Ok(())
+    }
+
+    fn print_undo_hints(&mut self) {
+        for hint in std::mem::take(&mut self.undo_hints) {
+            self.note(&hint);
+        }
     }
 
     /// Prints a warning for each gap in the data that the command has read, unless it was printed before.
@@ -428,6 +438,7 @@ impl Context {
         self.incomplete
             .retain(|(gap, _)| error.is_none_or(|e| !is_silent(e) && !gap.is_explained_by(&e.message)));
         self.print_incomplete();
+        self.print_undo_hints();
         self.last_incomplete = self.incomplete.drain(..).map(|(gap, _)| gap).collect();
         self.other_clients.clear();
     }

@@ -6,7 +6,7 @@ use kr_ops::error::Kind;
 
 use super::Context;
 use crate::args::GlobalArgs;
-use crate::config::Config;
+use crate::config::{Config, DEFAULT_BOOTSTRAP};
 use crate::error::CliError;
 
 impl Context {
@@ -31,7 +31,10 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
         return vec!["the address was set by --bootstrap-controller".to_owned()];
     }
     let source = &config.bootstrap.source;
-    let mut hints = vec![format!("the address was set by {source}")];
+    let mut hints = vec![match source.is_default() {
+        true => format!("no cluster is selected, so {DEFAULT_BOOTSTRAP} was tried"),
+        false => format!("the address was set by {source}"),
+    }];
     let of_proxy = config.proxy_advice().filter(|_| Kind::from(error.class()) == Kind::Unreachable);
     hints.extend(of_proxy.or_else(|| match &config.context {
         // A cluster that rejects a login is running.

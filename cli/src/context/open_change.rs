@@ -20,7 +20,7 @@ pub struct JournalEntry {
 }
 
 impl JournalEntry {
-    /// Writes the end of a change, and tells the user what can be restored.
+    /// Writes the end of a change, and notes what can be restored. The user is told after the result.
     pub fn close(self, context: &mut Context, mut ended: ChangeEnd, undone: Option<&str>) {
         let Self { journal, id, .. } = self;
         ended.undo = ended.undo.filter(|undo| !undo.is_empty() && ended.outcome != Outcome::Failed);
@@ -32,7 +32,7 @@ impl JournalEntry {
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
             (Ok(()), Some(restores)) if context.io.is_interactive() => {
-                context.note(&format!("{restores} with `kr undo apply {id}`"));
+                context.undo_hints.push(format!("hint: {restores} with `kr undo apply {id}`"));
             }
             (Ok(()), _) => {}
         }

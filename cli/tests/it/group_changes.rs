@@ -57,14 +57,12 @@ fn reset_dry_run_shows_each_partition_and_sends_no_write() {
     let args = ["group", "reset", "billing", "--topic", "orders", "--to", "earliest", "--dry-run", "--utc"];
     insta::assert_snapshot!(kr_on(&cluster, &args).page(), @r#"
     [exit 0]
-    GROUP    TOPIC   PARTITION  CURRENT  NEW  READ AGAIN  SKIPPED  TIME BEFORE                TIME AFTER                 NOTE
-    billing  orders          0        1    0           1        0  2023-11-14 22:13:20+00:00  2023-11-14 22:13:20+00:00  would be set
-    billing  orders          1        2    0           2        0  2023-11-14 22:13:20+00:00  2023-11-14 22:13:20+00:00  would be set
+    GROUP    TOPIC   PARTITION  BEFORE  AFTER  READ AGAIN  SKIPPED  TIME AFTER                 OUTCOME
+    billing  orders          0       1      0           1        0  2023-11-14 22:13:20+00:00  would be set
+    billing  orders          1       2      0           2        0  2023-11-14 22:13:20+00:00  would be set
     [stderr]
     would reset the offsets of group "billing" in 2 partitions, after a confirmation or with --yes:
       group billing is Empty
-      billing orders-0: 1 -> 0, reads 1 record again, continues at 2023-11-14 22:13:20+00:00
-      billing orders-1: 2 -> 0, reads 2 records again, continues at 2023-11-14 22:13:20+00:00
       in total, reads 3 records again and skips 0
     "#);
     assert_eq!(writes(&cluster), 0);
@@ -90,8 +88,8 @@ fn reset_asks_with_the_number_of_repeated_and_skipped_records() {
     [exit 6]
     [stderr]
     about to reset the offsets of group "billing" in 1 partition at broker-1,broker-2 (cluster fake-cluster):
-      group billing is Empty
       billing orders-0: 1 -> 3, skips 2 records
+      group billing is Empty
       in total, reads 0 records again and skips 2
     error: did not reset the offsets of group "billing" in 1 partition: not confirmed
     "#);
@@ -155,8 +153,8 @@ fn reset_reports_each_partition_separately() {
     let ran = kr_on(&cluster, &args);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    GROUP    TOPIC   PARTITION  CURRENT  NEW  READ AGAIN  SKIPPED  TIME BEFORE                TIME AFTER  NOTE
-    billing  orders          0        1    3           0        2  2023-11-14 22:13:20+00:00  -           set
+    GROUP    TOPIC   PARTITION  BEFORE  AFTER  READ AGAIN  SKIPPED  OUTCOME
+    billing  orders          0       1      3           0        2  set
     [stderr]
     error: cannot set the offset of group "billing" in orders-1: this user needs Read on the topic (TOPIC_AUTHORIZATION_FAILED)
     "#);

@@ -29,16 +29,14 @@ fn preferred_leaders_are_elected_if_necessary() {
     let elect = |more: &[&str]| {
         kr_on(&cluster, &[&["partition", "leaders", "elect", "--preferred", "--all"], more].concat())
     };
-    insta::assert_snapshot!(elect(&["--dry-run"]).page(), @r#"
+    insta::assert_snapshot!(elect(&["--dry-run"]).page(), @"
     [exit 0]
     TOPIC   PARTITION  LEADER BEFORE  LEADER  OUTCOME
     orders          0              2       1  would be elected
     orders          1              2       1  would be elected
     [stderr]
     would elect preferred leaders of 2 partitions:
-      orders-0: leader 2 -> 1
-      orders-1: leader 2 -> 1
-    "#);
+    ");
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&[]);
     assert_eq!(ran.code, 0, "{}", ran.page());
@@ -103,7 +101,7 @@ fn verify_finds_the_replica_with_different_data() {
     let ran = kr_on(&cluster, &["partition", "verify", "-t", "orders"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
-    PARTITION  REPLICAS  LEFT OUT  FROM  TO  BATCHES   SIZE  RESULT
+    PARTITION  REPLICAS  LEFT OUT  FROM  TO  BATCHES   SIZE  OUTCOME
     orders-0   1,2,3     -            0   6        3  231 B  same
     orders-1   2,1,3     -            0   0        0    0 B  same
     ");

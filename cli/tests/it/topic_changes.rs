@@ -82,7 +82,7 @@ fn list_distinguishes_leader_and_replica_sizes() {
     let head = ran.stdout.lines().next().unwrap().to_owned();
     assert_eq!(
         head,
-        "NAME    PARTITIONS  REPLICAS  RECORDS AT MOST  SIZE OF LEADERS  SIZE OF ALL REPLICAS  HEALTH"
+        "TOPIC   PARTITIONS  REPLICATION FACTOR  RECORDS AT MOST  SIZE OF LEADERS  SIZE OF ALL REPLICAS  HEALTH"
     );
     let item = document(&kr_on(&cluster, &["topic", "list", "orders", "--size", "--count", "-o", "json"]));
     let item = &item["items"][0];
@@ -117,7 +117,7 @@ fn config_set_changes_single_keys_and_verifies_them() {
     let change = |args: &[&str]| kr_on(&cluster, &[&["topic", "config"], args].concat());
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=compact", "--yes"]).page(), @r#"
     [exit 0]
-    TOPIC   CONFIG          OLD               NEW             OUTCOME
+    TOPIC   CONFIG          BEFORE            AFTER           OUTCOME
     orders  cleanup.policy  delete (default)  delete,compact  changed
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
@@ -125,12 +125,12 @@ fn config_set_changes_single_keys_and_verifies_them() {
     "#);
     insta::assert_snapshot!(change(&["subtract", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
-    TOPIC   CONFIG          OLD             NEW      OUTCOME
+    TOPIC   CONFIG          BEFORE          AFTER    OUTCOME
     orders  cleanup.policy  delete,compact  compact  changed
     ");
     insta::assert_snapshot!(change(&["unset", "orders", "cleanup.policy", "--yes"]).page(), @r#"
     [exit 0]
-    TOPIC   CONFIG          OLD      NEW               OUTCOME
+    TOPIC   CONFIG          BEFORE   AFTER             OUTCOME
     orders  cleanup.policy  compact  delete (default)  changed
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
@@ -139,7 +139,7 @@ fn config_set_changes_single_keys_and_verifies_them() {
     assert_eq!((cluster.count(INCREMENTAL_ALTER_CONFIGS), cluster.count(ALTER_CONFIGS)), (3, 0));
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
-    TOPIC   CONFIG          OLD               NEW               OUTCOME
+    TOPIC   CONFIG          BEFORE            AFTER             OUTCOME
     orders  cleanup.policy  delete (default)  delete (default)  unchanged
     ");
     assert_eq!(cluster.count(INCREMENTAL_ALTER_CONFIGS), 3);
@@ -155,12 +155,11 @@ fn config_that_deletes_records_requires_yes() {
     let ran = set(&["--dry-run"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 0]
-    TOPIC   CONFIG        OLD            NEW  OUTCOME
-    orders  retention.ms  100 (default)  5    would be changed
+    TOPIC   CONFIG        BEFORE         AFTER  OUTCOME
+    orders  retention.ms  100 (default)  5      would be changed
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted (3 at present)
     would change 1 config of orders, after a confirmation or with --yes:
-      orders: retention.ms: 100 (default) -> 5
     "#);
     assert!(cluster.state().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
@@ -246,15 +245,14 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
 fn trim_deletes_only_the_displayed_records() {
     let cluster = cluster();
     let trim = |args: &[&str]| kr_on(&cluster, &[&["topic", "trim", "orders"], args].concat());
-    insta::assert_snapshot!(trim(&["--to", "end", "--dry-run"]).page(), @r#"
+    insta::assert_snapshot!(trim(&["--to", "end", "--dry-run"]).page(), @"
     [exit 0]
     TOPIC   PARTITION  START BEFORE  START  END  RECORDS  OUTCOME
     orders          0             0      3    3        3  would be deleted
     orders          1             0      0    0        0  unchanged
     [stderr]
     would delete up to 3 records of 1 partition, after a confirmation or with --yes:
-      orders-0: deletes 3 of 3 records, from 0 to 3
-    "#);
+    ");
     assert_eq!(trim(&["--to", "2", "-p", "0"]).code, 6);
     assert_eq!(writes(&cluster), 0);
     let ran = trim(&["--to", "2", "-p", "0", "--yes", "-o", "json"]);
@@ -315,9 +313,9 @@ fn offsets_can_be_listed_for_several_positions() {
     let ran = kr_on(&cluster, &["topic", "offsets", "orders", "--at", "earliest,latest", "-p", "0"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
-    TOPIC   PARTITION  AT        OFFSET  TIMESTAMP  EPOCH
-    orders          0  earliest       0  -              -
-    orders          0  latest         3  -              3
+    TOPIC   PARTITION  AT        OFFSET  EPOCH
+    orders          0  earliest       0      -
+    orders          0  latest         3      3
     ");
     cluster.state().apis.insert(2, (1, 5));
     let ran = kr_on(&cluster, &["topic", "offsets", "orders", "--at", "max-timestamp", "-p", "0"]);

@@ -56,7 +56,7 @@ pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> St
 
 fn step(verb: &str, operation: Operation, risk: Risk, acls: &[Acl]) -> Step {
     Step {
-        effects: acls.iter().map(|acl| format!("{verb}: {acl}")).collect(),
+        rows: acls.iter().map(|acl| format!("{verb}: {acl}")).collect(),
         targets: acls.iter().map(name).collect(),
         ..Step::new(format!("{verb} {}", counted(acls.len(), "ACL")), operation, risk)
     }

@@ -42,7 +42,8 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
         action: format!("change {} of {of}", counted(changes.len(), "config")),
         operations: Vec::from_iter(operations),
         risk: Risk::Careful,
-        effects: changes.iter().map(|change| effect(change, name, state)).collect(),
+        rows: changes.iter().map(|change| row(change, name)).collect(),
+        effects: changes.iter().filter_map(|change| side_effect(change, name, state)).collect(),
         targets,
         partitions: 0,
     }
@@ -123,7 +124,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
     }));
 }
 
-fn effect(change: &KeyChange, name: TargetName, state: &State) -> String {
+fn row(change: &KeyChange, name: TargetName) -> String {
     let (old, new) = match change.is_sensitive {
         true => ("(secret)".to_owned(), "(secret)".to_owned()),
         false => (
@@ -131,13 +132,18 @@ fn effect(change: &KeyChange, name: TargetName, state: &State) -> String {
             format_value(change.after.as_ref(), change.own_after.is_none()),
         ),
     };
-    let reload = if change.reloads_file() { "; the broker loads the file again" } else { "" };
-    let topic = state.facts.topic_configs.get(&change.target.resource().1);
-    let missing = topic.and_then(|topic| limits::missing_policy(&change.key, topic));
-    let idle = missing
-        .map(|policy| format!("; no effect unless cleanup.policy includes {policy}"))
-        .unwrap_or_default();
-    format!("{}: {}: {old} -> {new}{reload}{idle}", name(&change.target), change.key)
+    format!("{}: {}: {old} -> {new}", name(&change.target), change.key)
+}
+
+fn side_effect(change: &KeyChange, name: TargetName, state: &State) -> Option<String> {
+    let subject = format!("{} of {}", change.key, name(&change.target));
+    if change.reloads_file() {
+        return Some(format!("{subject}: the broker loads the file again"));
+    }
+
+    let topic = state.facts.topic_configs.get(&change.target.resource().1)?;
+    let policy = limits::missing_policy(&change.key, topic)?;
+    Some(format!("{subject} has no effect unless cleanup.policy includes {policy}"))
 }
 
 fn operation(target: &ConfigTarget) -> Operation {

@@ -40,7 +40,7 @@ pub fn elect(
         predict::update(&mut state.facts, name, |placement, _| {
             let before = show(placement);
             placement.elect(election);
-            step.effects.push(format!("{name}: leader {before} -> {}", show(placement)));
+            step.rows.push(format!("{name}: leader {before} -> {}", show(placement)));
         });
         step.targets.push(name.topic.to_string());
     }

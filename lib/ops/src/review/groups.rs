@@ -24,11 +24,13 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
     let has = |is_commit| edits.iter().any(|(_, edit)| edit.after.is_some() == is_commit);
     let state = |group: &GroupOffsets| Some(format!("group {} is {}", group.group, group.state.as_ref()?));
     let mut effects: Vec<String> = groups.iter().filter_map(state).collect();
-    effects.extend(edits.iter().take(EFFECTS_MAX).map(|(group, edit)| effect(group, edit)));
+    let mut rows: Vec<String> =
+        edits.iter().take(EFFECTS_MAX).map(|(group, edit)| effect(group, edit)).collect();
     if edits.len() > EFFECTS_MAX {
-        let more = counted(edits.len() - EFFECTS_MAX, "partition");
-        effects.push(format!("and {more} more; use --dry-run to list all"));
+        let more = counted(edits.len() - EFFECTS_MAX, "more partition");
+        rows.push(format!("and {more}; use --dry-run to list all"));
     }
+
     let sum = |sign: i64| {
         edits.iter().map(|(_, edit)| edit.skipped.saturating_mul(sign).max(0)).fold(0, i64::saturating_add)
     };
@@ -49,6 +51,7 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
             .filter_map(|(operation, is_needed)| is_needed.then_some(operation))
             .collect(),
         risk: Risk::Lossy,
+        rows,
         effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         partitions: edits.iter().map(|(_, edit)| &edit.partition).collect::<BTreeSet<_>>().len(),
@@ -86,13 +89,16 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
     review.warn(state.hides_offsets.then(|| hidden.to_owned()));
     let effect = |DeletedGroup { group, group_type, state, offsets }: &DeletedGroup| {
         format!(
-            "{group}: {} group, {state}, offsets in {}; its consumers will start at auto.offset.reset",
+            "{group}: {} group, {state}, offsets in {}",
             group_type.name(),
             counted(offsets.len(), "partition")
         )
     };
     Step {
-        effects: groups.iter().map(effect).collect(),
+        rows: groups.iter().map(effect).collect(),
+        effects: Vec::from_iter(
+            groups.first().map(|_| "consumers will start at auto.offset.reset".to_owned()),
+        ),
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         ..Step::new(
             format!("delete {}", counted(groups.len(), "group")),
@@ -110,11 +116,10 @@ pub(super) fn remove_members(group: &str, members: &[RemovedMember], remaining: 
         Some((id, host)) => format!("{name}: {id} at {host}, {}", counted(*partitions, "partition")),
         None => format!("{name}: not in the group"),
     };
-    let mut effects: Vec<String> = members.iter().map(effect).collect();
-    effects.push(format!("the {remaining} others rebalance; removed members that still run join again"));
     let action = format!("remove {} of group \"{group}\"", counted(members.len(), "member"));
     Step {
-        effects,
+        rows: members.iter().map(effect).collect(),
+        effects: vec![format!("the {remaining} others rebalance; removed members that still run join again")],
         targets: vec![group.to_owned()],
         ..Step::new(action, Operation::GROUP_MEMBER_REMOVE, Risk::Lossy)
     }

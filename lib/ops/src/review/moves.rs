@@ -210,7 +210,7 @@ pub fn cancel(
         format!("{name}: drops {}", comma_separated(&moving.adding))
     };
     Step {
-        effects: under_way.iter().map(effect).collect(),
+        rows: under_way.iter().map(effect).collect(),
         targets: under_way.keys().map(ToString::to_string).collect(),
         partitions: under_way.len(),
         ..Step::new(
@@ -225,7 +225,7 @@ pub fn between_directories(moves: &[DirectoryMove]) -> Step {
     let effect =
         |one: &DirectoryMove| format!("{}: from {}, {} to copy", one.name, one.from, human_bytes(one.bytes));
     Step {
-        effects: moves.iter().map(effect).collect(),
+        rows: moves.iter().map(effect).collect(),
         targets: moves.iter().map(|change| change.name.clone()).collect(),
         partitions: moves.len(),
         ..Step::new(

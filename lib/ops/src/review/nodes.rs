@@ -24,7 +24,8 @@ pub fn set_features(
     let effect = |FeatureLevel { name, before, after }: &FeatureLevel| {
         format!("{name}: {} -> {}", format_level(name, *before), format_level(name, *after))
     };
-    let mut effects: Vec<String> = levels.iter().map(effect).collect();
+    let rows = levels.iter().map(effect).collect();
+    let mut effects = Vec::new();
     let is_one_way = levels.iter().any(|FeatureLevel { name, before, after }| {
         name == METADATA_VERSION && downgrade_loses_metadata(*before.max(after), *before.min(after))
     });
@@ -48,7 +49,7 @@ pub fn set_features(
         format!("{} {}", if is_upgrade { "upgrade" } else { "downgrade" }, counted(levels.len(), "feature"));
     let risk = if !is_upgrade || is_one_way || moves_voters { Risk::Lossy } else { Risk::Careful };
     let targets = levels.iter().map(|level| format!("feature/{}", level.name)).collect();
-    Step { effects, targets, ..Step::new(action, Operation::FEATURE_UPDATE, risk) }
+    Step { rows, effects, targets, ..Step::new(action, Operation::FEATURE_UPDATE, risk) }
 }
 
 pub fn add_voter(

@@ -44,7 +44,7 @@ const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // This discards the gaps that the client has noted, so it comes first.
     let access = access(client, changes).await?;
-    let mut state = State { access, ..partitions(client, changes, None).await? };
+    let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, None).await? };
     read_offline_partitions(client, &mut state).await;
     for change in changes {
         match change {

@@ -46,7 +46,7 @@ pub fn set_compatibility(levels: &[CompatibilityLevel]) -> Step {
         format!("{target}: {from} -> {to}")
     };
     Step {
-        effects: changing().map(effect).collect(),
+        rows: changing().map(effect).collect(),
         targets: changing().map(|level| level.target.clone()).collect(),
         ..Step::new("change a compatibility level".to_owned(), Operation::SCHEMA_COMPATIBILITY, Risk::Careful)
     }

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use kr_client::admin::{Acl, TopicPartition};
 use kr_client::options::Secret;
 use kr_health::Facts;
@@ -21,6 +22,8 @@ pub const MIN_ISR: &str = "min.insync.replicas";
 /// State of a cluster, as far as the changes need it.
 #[derive(Clone, Debug, Default)]
 pub struct State {
+    /// Time of the reading.
+    pub now: Timestamp,
     /// Facts about the touched topics, which are ordered by name, and about the brokers that run.
     pub facts: Facts,
     /// Configs of one broker. They are read only for new topics.

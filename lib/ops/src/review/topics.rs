@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::Timestamp;
 use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
@@ -33,16 +32,16 @@ pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
                 topic.replication_factor.map(|count| count.to_string()),
             ),
         };
-        let configs = topic.configs.iter().map(|(key, value)| format!(", {key}={value}")).collect::<String>();
-        format!(
-            "creates {}: {} partitions, {} replicas{configs}",
-            topic.name,
-            number(partitions),
-            number(replicas)
-        )
+        format!("creates {}: {} partitions, {} replicas", topic.name, number(partitions), number(replicas))
     };
+    let configs = |topic: &NewTopic| {
+        let pairs: Vec<String> = topic.configs.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        (!pairs.is_empty()).then(|| format!("{} gets {}", topic.name, pairs.join(", ")))
+    };
+
     Step {
-        effects: topics.iter().map(effect).collect(),
+        rows: topics.iter().map(effect).collect(),
+        effects: topics.iter().filter_map(configs).collect(),
         targets: topics.iter().map(|topic| topic.name.clone()).collect(),
         ..Step::new(
             format!("create {}", counted(topics.len(), "topic")),
@@ -66,10 +65,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
         predict::add_partitions(&mut state.facts, name, assignments);
         let policy = state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"));
         step.targets.push(name.clone());
-        step.effects.push(format!(
-            "{name}: from {before} to {}; this cannot be undone",
-            counted(*after, "partition")
-        ));
+        step.rows.push(format!("{name}: from {before} to {}", counted(*after, "partition")));
         match (predict::topic(&state.facts, name), application_of(name)) {
             (Some(topic), _) if topic.is_internal => {
                 step.risk = Risk::Lossy;
@@ -88,6 +84,8 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
             _ => {}
         }
     }
+
+    step.effects.extend(increases.first().map(|_| "this cannot be undone".to_owned()));
     review.warn(increases.first().map(|_| KEYS_MOVE.to_owned()));
     review.warn(warnings);
     review.warn(state.readers.iter().map(|reader| {
@@ -126,7 +124,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let action =
         format!("delete up to {} of {}", counted(records, "record"), counted(trims.len(), "partition"));
     Step {
-        effects: trims.iter().map(effect).collect(),
+        rows: trims.iter().map(effect).collect(),
         targets: trims.iter().map(|trim| trim.partition.topic.to_string()).collect(),
         partitions: trims.len(),
         ..Step::new(action, Operation::TOPIC_TRIM, Risk::Lossy)
@@ -136,12 +134,11 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
 pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Review) -> Step {
     let action = format!("delete {}", counted(topics.len(), "topic"));
     let mut step = Step::new(action, Operation::TOPIC_DELETE, Risk::Lossy);
-    let now = Timestamp::now();
     let deleted: BTreeSet<&String> = topics.iter().map(|(topic, _)| &topic.name).collect();
     state.facts.topics.retain(|topic| !deleted.contains(&topic.name));
     for (topic, usage) in topics {
         step.targets.push(topic.name.clone());
-        step.effects.push(format!("deletes {}", usage.line(topic, now)));
+        step.rows.push(format!("deletes {}", usage.line(topic, state.now)));
     }
     let losses: Vec<Warning> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
     if losses.len() > 1 {

@@ -51,6 +51,7 @@ pub fn fence(transactional_id: &str, producer_id: i64, is_open: bool, partitions
         // The request is that of a new producer with the same transactional id.
         operations: vec![Operation::TXN_ABORT, Operation::PRODUCE],
         risk: Risk::Lossy,
+        rows: Vec::new(),
         effects,
         targets: vec![transactional_id.to_owned()],
         partitions: 0,

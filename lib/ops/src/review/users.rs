@@ -97,7 +97,7 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));
     Step {
-        effects: quotas.iter().map(effect).collect(),
+        rows: quotas.iter().map(effect).collect(),
         targets,
         ..Step::new(action, Operation::QUOTA_SET, Risk::Careful)
     }

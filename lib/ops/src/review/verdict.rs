@@ -42,6 +42,8 @@ pub struct Review {
     pub risk: Risk,
     /// Details for the confirmation, one line each: objects, counts, affected clients.
     pub effects: Vec<String>,
+    /// Indexes of the effects that only repeat a row of the command's result.
+    pub row_effects: BTreeSet<usize>,
     /// Warnings, with one list for each kind.
     pub warnings: Vec<Vec<Warning>>,
     /// Reasons not to make the change.
@@ -134,6 +136,8 @@ pub(super) struct Step {
     pub action: String,
     pub operations: Vec<Operation>,
     pub risk: Risk,
+    /// Effects on single objects, which the command's result also has as rows. They come before the other effects.
+    pub rows: Vec<String>,
     pub effects: Vec<String>,
     pub targets: Vec<String>,
     pub partitions: usize,
@@ -146,7 +150,7 @@ impl Step {
 
     /// Returns true if the step changes nothing.
     pub fn is_empty(&self) -> bool {
-        self.targets.is_empty() && self.effects.is_empty()
+        self.targets.is_empty() && self.rows.is_empty() && self.effects.is_empty()
     }
 }
 
@@ -193,6 +197,9 @@ impl Review {
                 self.operations.push(operation);
             }
         }
+
+        self.row_effects.extend(self.effects.len()..self.effects.len() + step.rows.len());
+        self.effects.extend(step.rows);
         self.effects.extend(step.effects);
         self.targets.extend(step.targets);
         self.targets.dedup();
