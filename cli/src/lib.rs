@@ -28,6 +28,7 @@ mod kafka_scripts;
 mod needs;
 pub mod output;
 mod output_schema;
+mod piped_names;
 pub mod progress;
 pub mod reassignment;
 pub mod record_options;
@@ -64,6 +65,7 @@ use context::Context;
 use context::program::{NestedRun, Program};
 use guess::Guess;
 use output::{ViewOptions, watch_option};
+use piped_names::ExpandedLine;
 
 pub use environment::Environment;
 pub use error::{CliError, Exit};
@@ -85,6 +87,11 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     if let Some(outcome) = output_schema::print_schema_if_requested(&args, &mut io) {
         return outcome.unwrap_or_else(|error| error::report(error, &mut io));
     }
+
+    let ExpandedLine { args, selects_nothing } = match piped_names::expand(args, &mut io) {
+        Ok(expanded) => expanded,
+        Err(error) => return error::report(error, &mut io),
+    };
     let (cli, matches) = match tree::parse(&args) {
         Ok(parsed) => parsed,
         Err(error) => return finish_parse(&error, &args, &mut io),
@@ -95,13 +102,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let config = match Config::load(&cli.global, isolated.as_ref().unwrap_or(&environment)) {
         Ok(config) => config,
         Err(mut error) => {
-            // In other tools, `-c` and `--config` have other meanings.
-            let mut values = cli
-                .global
-                .context
-                .into_iter()
-                .chain(cli.global.config.map(|file| file.display().to_string()));
-            if values.any(|value| value.contains('=') || value.parse::<u64>().is_ok()) {
+            if has_foreign_value(&cli.global) {
                 error.hints.splice(0..0, Guess::of(&tree::full(), &typed_words(&args)).hints());
             }
             return error::report(error, &mut io);
@@ -109,7 +110,28 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     };
     let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
     context.view = ViewOptions::of(&matches);
+    if selects_nothing {
+        return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
+    }
     carry_out(cli.command, &matches, context)
+}
+
+/// Returns true if `-c`, `--config` or `--brokers` has a value that fits its meaning in another tool: a number, or a config.
+fn has_foreign_value(global: &args::GlobalArgs) -> bool {
+    let file = global.config.as_ref().map(|file| file.display().to_string());
+    let mut values = global.context.iter().chain(&file).chain(&global.bootstrap);
+    values.any(|value| value.contains('=') || value.parse::<u64>().is_ok())
+}
+
+/// Prints the result of a command whose list of names is empty: a document without items, or nothing.
+fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, CliError> {
+    if context.view.format == output::Format::Json
+        && let Some(kind) = schemas::kind_of(&args::innermost(matches).0)
+    {
+        let document = output::json::empty(kind, context.config.context_name()).map_err(CliError::json)?;
+        context.io.print(document)?;
+    }
+    context.io.flush().map(|()| Exit::DONE)
 }
 
 fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {

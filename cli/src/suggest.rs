@@ -58,6 +58,11 @@ async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<Strin
     }
     let propose = |unknown: &ResourceName| {
         let (name, known) = match unknown {
+            ResourceName::Topic(name) if name.contains('*') => {
+                return Some(
+                    "* is not a wildcard; to select several topics, use --prefix or --regex".to_owned(),
+                );
+            }
             ResourceName::Topic(name) => (name, &topics),
             ResourceName::Group(name) => (name, &groups),
         };

@@ -53,6 +53,7 @@ use crate::args::GlobalArgs;
 use crate::context::Context;
 use crate::context::open_change::record_interruption;
 use crate::error::{CliError, Exit};
+use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -368,9 +369,9 @@ pub enum TopicOrRecordsCommand {
 pub enum OffsetCommand {
     /// List the offsets of topics, or the committed offsets of groups
     ///
-    /// Shows the end offset of each partition, or the offset at the position in --at. With --group, shows
-    /// the committed offsets with their lag instead, as `kr group lag --per-partition` does. Without TOPIC,
-    /// all topics are listed.
+    /// Shows the start and the end of each partition, or the offset at the position in --at. For a group,
+    /// shows the committed offsets with their lag, as `kr group lag --per-partition` does. A name stands for
+    /// a group if no topic has it, or with --group. Without a name, all topics are listed.
     #[command(aliases = ["ls", "get"], after_help = OFFSET_LIST_EXAMPLES)]
     List {
         #[command(flatten)]
@@ -389,12 +390,19 @@ Examples:
   kr offset list orders
   kr offset list orders --at earliest,latest -p 0-2
   kr offset list orders --at -1h -o json
-  kr offset list --group billing";
+  kr offset list billing
+  kr offset list orders --group billing";
 
 async fn run_offset(command: OffsetCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         OffsetCommand::List { of_topics, groups } if groups.is_empty() => {
-            topic::offsets::run(&of_topics, context).await
+            let topics = of_topics.find_topics(context).await?;
+            if !of_topics.has_topic_options()
+                && let Some(groups) = group::select::named_instead(&topics, context).await?
+            {
+                return group::lag::of_partitions(groups, &TopicSelection::default(), context).await;
+            }
+            topic::offsets::show(&of_topics, topics, context).await
         }
         OffsetCommand::List { of_topics, groups } => {
             group::lag::of_partitions(groups, &of_topics.topics, context).await

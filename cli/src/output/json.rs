@@ -60,6 +60,20 @@ fn envelope<'a, T: Serialize>(report: &AnyReport<'a>, items: T, context: Option<
     }
 }
 
+/// Writes the document of a command that had nothing to do.
+pub fn empty(kind: &'static str, context: Option<&str>) -> serde_json::Result<Vec<u8>> {
+    pretty(&Envelope::<[(); 0]> {
+        kind,
+        context,
+        applied: None,
+        items: [],
+        summary: None,
+        review: None,
+        errors: &[],
+        incomplete: &[],
+    })
+}
+
 /// Writes the document of a command that failed completely.
 pub fn failed(
     kind: &'static str,

@@ -1,8 +1,11 @@
 //! Shows configs of any resource: those set on it, or all effective ones.
 
+use std::str::FromStr;
+
 use clap::Args;
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
 use kr_ops::config::entity::{name_of, own_source};
+use kr_ops::config::{edit, unknown_key};
 use kr_ops::report::{Failure, Report};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -21,6 +24,39 @@ pub struct SelectArgs {
     /// Only show this key, even if it has its default value; may be repeated
     #[arg(short = 'k', long = "key", value_name = "KEY", value_delimiter = ',')]
     pub keys: Vec<String>,
+}
+
+impl SelectArgs {
+    /// Adds the keys among the arguments, and returns the resources.
+    pub fn add_keys<T>(&mut self, arguments: Vec<ResourceOrKey<T>>) -> Vec<T> {
+        let mut resources = Vec::new();
+        for argument in arguments {
+            match argument {
+                ResourceOrKey::Resource(resource) => resources.push(resource),
+                ResourceOrKey::Key(key) => self.keys.push(key),
+            }
+        }
+        resources
+    }
+}
+
+/// Argument of a `get`, which takes keys after the resource, as `set` and `unset` do.
+#[derive(Clone, Debug)]
+pub enum ResourceOrKey<T> {
+    /// Resource whose configs are shown.
+    Resource(T),
+    /// Key to show.
+    Key(String),
+}
+
+impl<T: FromStr> FromStr for ResourceOrKey<T> {
+    type Err = T::Err;
+
+    fn from_str(text: &str) -> Result<Self, T::Err> {
+        let is_key =
+            text.starts_with(char::is_alphabetic) && text.contains('.') && !text.contains(['/', '=']);
+        if is_key { Ok(Self::Key(text.to_owned())) } else { text.parse().map(Self::Resource) }
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -106,15 +142,24 @@ pub async fn run(
     let detail = ConfigDetail { documentation: true, ..synonyms };
     let mut report = Report { failures, ..Report::default() };
     for (target, configs) in client.describe_all_configs(targets, detail).await? {
-        let configs = match configs {
+        let mut configs = match configs {
             Ok(configs) => configs,
             Err(error) => {
                 report.failures.push(Failure::of(name_of(&target), &error));
                 continue;
             }
         };
+        // The cluster-wide defaults only have the keys that are set.
+        if target == ConfigTarget::BrokerDefault && !select.keys.is_empty() {
+            let with_defaults = edit::describe(&client, std::slice::from_ref(&target)).await?;
+            let mut defaults: Vec<_> =
+                with_defaults.into_iter().flat_map(|(_, found)| found).flatten().collect();
+            defaults.retain(|default| configs.iter().all(|config| config.name != default.name));
+            configs.extend(defaults);
+        }
+
         for key in select.keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
-            context.warn(&format!("warning: {target} has no config \"{key}\""));
+            context.warn(&format!("warning: {}", unknown_key::warning(&target, key, &configs)));
         }
         let own = own_source(&target);
         let is_wanted = |config: &ConfigEntry| match select.keys.as_slice() {

@@ -5,10 +5,11 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
+use kr_kafka::configs::topic_key;
 
 use crate::context::Context;
 use crate::error::CliError;
-use crate::input::read_text;
+use crate::io::Io;
 
 /// Topics by name.
 #[derive(Clone, Debug, Default, Args)]
@@ -25,6 +26,12 @@ impl TopicNames {
     /// Creates the list from existing names.
     pub fn of(names: Vec<String>) -> Self {
         Self { names, topics: Vec::new() }
+    }
+
+    /// Removes and returns the arguments after the first topic that are keys of topic configs.
+    pub fn take_config_keys(&mut self) -> Vec<String> {
+        let first_key = usize::from(self.topics.is_empty()).min(self.names.len());
+        self.names.extract_if(first_key.., |name| topic_key(name).is_some()).collect()
     }
 
     /// Returns all names in order, each once.
@@ -82,16 +89,17 @@ fn read<'a>(
     }
     let mut names: Vec<String> = Vec::new();
     for name in given {
-        names.extend(if name == "-" { lines(context)? } else { vec![name.clone()] });
+        names.extend(if name == "-" { lines(&mut context.io)? } else { vec![name.clone()] });
     }
     let mut seen = BTreeSet::new();
     names.retain(|name| seen.insert(name.clone()));
     Ok(names)
 }
 
-fn lines(context: &mut Context) -> Result<Vec<String>, CliError> {
+/// Reads the names on standard input.
+pub(crate) fn lines(io: &mut Io) -> Result<Vec<String>, CliError> {
     const LINES_MAX: usize = 1_000_000;
-    let text = read_text("-", context)?;
+    let text = io.read_decoded(kr_text::file::decode)?;
     if text.lines().nth(LINES_MAX).is_some() {
         return Err(CliError::usage(format!("a list of names is limited to {LINES_MAX} lines")));
     }

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
-use kr_client::Error;
 use kr_client::cluster_view::Topic;
+use kr_client::{Error, ResourceName};
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, successes};
 use kr_ops::topic::pattern::NamePattern;
@@ -54,6 +54,10 @@ impl TopicSelection {
         let names = self.names.read(context)?;
         let client = context.client().await?;
         if !self.regex && !self.prefix {
+            // No topic can have such a name, so it gets a hint when the command has failed.
+            let wildcards = names.iter().filter(|name| name.contains('*'));
+            context.unknown.extend(wildcards.map(|name| ResourceName::Topic(name.clone())));
+
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             return Ok(client.describe_topics(&names).await?);
         }
@@ -109,6 +113,11 @@ impl TopicSelection {
             .into_iter()
             .map(|name| NamePattern::read(&name, self.regex, self.prefix).map(|found| (name, found)))
             .collect()
+    }
+
+    /// Removes and returns the arguments that are keys of topic configs, as in `orders retention.ms`.
+    pub fn take_config_keys(&mut self) -> Vec<String> {
+        self.names.take_config_keys()
     }
 
     /// Returns true if nothing was specified.

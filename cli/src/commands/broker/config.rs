@@ -73,9 +73,9 @@ struct BrokerArgs {
 /// Arguments of `kr broker config get`.
 #[derive(Debug, Args)]
 pub struct GetArgs {
-    /// Broker ids: 1, 1-3 or 0,2-4
+    /// Broker ids: 1, 1-3 or 0,2-4; keys may follow
     #[arg(value_name = "ID", required_unless_present = "default")]
-    brokers: Vec<BrokerSet>,
+    brokers: Vec<get::ResourceOrKey<BrokerSet>>,
     #[command(flatten)]
     all_brokers: BrokerArgs,
     #[command(flatten)]
@@ -122,9 +122,16 @@ pub struct DiffArgs {
 /// Runs a subcommand of `kr broker config`.
 pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
-        ConfigCommand::Get(args) => {
+        ConfigCommand::Get(mut args) => {
+            let brokers = args.select.add_keys(args.brokers);
+            if brokers.is_empty() && !args.all_brokers.default {
+                return Err(
+                    CliError::usage("specify a broker").hint("put a broker id first, or use --default")
+                );
+            }
+
             let mut targets: Vec<ConfigTarget> =
-                BrokerSet::ids(&args.brokers).into_iter().map(ConfigTarget::Broker).collect();
+                BrokerSet::ids(&brokers).into_iter().map(ConfigTarget::Broker).collect();
             if args.all_brokers.default {
                 targets.insert(0, ConfigTarget::BrokerDefault);
             }

@@ -49,9 +49,9 @@ pub enum ConfigCommand {
 /// Arguments of `kr config get`.
 #[derive(Debug, Args)]
 pub struct GetArgs {
-    /// topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    /// topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME; keys may follow
     #[arg(value_name = "ENTITY", required = true)]
-    entities: Vec<Entity>,
+    entities: Vec<get::ResourceOrKey<Entity>>,
     #[command(flatten)]
     select: get::SelectArgs,
 }
@@ -87,8 +87,13 @@ pub struct UnsetArgs {
 /// Runs a subcommand of `kr config`.
 pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, CliError> {
     let (args, op): (PairArgs, fn(String) -> ConfigOp) = match command {
-        ConfigCommand::Get(args) => {
-            let targets: Vec<ConfigTarget> = args.entities.into_iter().map(|entity| entity.0).collect();
+        ConfigCommand::Get(mut args) => {
+            let entities = args.select.add_keys(args.entities);
+            if entities.is_empty() {
+                return Err(CliError::usage("specify an entity, such as topic/orders"));
+            }
+
+            let targets: Vec<ConfigTarget> = entities.into_iter().map(|entity| entity.0).collect();
             return get::run(&targets, &args.select, Vec::new(), context).await;
         }
         ConfigCommand::Unset(args) => {

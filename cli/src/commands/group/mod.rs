@@ -18,7 +18,7 @@ mod offsets_file;
 mod peek;
 mod regex;
 mod reset;
-mod select;
+pub(super) mod select;
 mod topology;
 
 use crate::commands::prelude::*;

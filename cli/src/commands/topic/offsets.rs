@@ -8,7 +8,7 @@ use kr_text::local_time::{parse_time, show_time};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::selection::topics::TopicSelection;
+use crate::selection::topics::{Selected, TopicSelection};
 
 /// Arguments of `kr offset list`.
 #[derive(Debug, Args)]
@@ -16,8 +16,8 @@ pub struct OffsetsArgs {
     #[command(flatten)]
     pub topics: TopicSelection,
     /// Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC
-    /// 3339, now, -1h, or @ and the seconds or milliseconds since 1970
-    #[arg(long, value_name = "POSITION", default_value = "latest", value_delimiter = ',')]
+    /// 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
+    #[arg(long, value_name = "POSITION", value_delimiter = ',')]
     #[arg(allow_hyphen_values = true, alias = "time")]
     at: Vec<String>,
     /// Only show these partitions, such as 0,2,4-7
@@ -37,6 +37,11 @@ struct TopicOffsetRow {
     timestamp_ms: Option<i64>,
     /// The epoch of the leader that wrote it; null when it is not known.
     leader_epoch: Option<i32>,
+    /// Log start offset; null with `--at`.
+    start: Option<i64>,
+    /// True without `--at`, when `offset` is the end.
+    #[serde(skip)]
+    is_range: bool,
 }
 
 impl Item for TopicOffsetRow {
@@ -49,7 +54,16 @@ impl Item for TopicOffsetRow {
         ("TIMESTAMP", |row| Cell::text_or_dash(row.timestamp_ms.map(show_time))),
         ("EPOCH", |row| Cell::maybe(row.leader_epoch)),
     ];
-    const IF_EMPTY: &str = "no partitions";
+
+    fn write(items: &[Self], page: &mut Page) {
+        let mut table = Table::of_items(items, Self::COLUMNS).wide_if_empty(&["TIMESTAMP", "EPOCH"]);
+        if items.iter().all(|row| row.is_range) {
+            table = table.wide_only(&["AT", "OFFSET", "EPOCH"]);
+            table.insert_column(2, "START", items.iter().map(|row| Cell::maybe(row.start)).collect());
+            table.insert_column(3, "END", items.iter().map(|row| Cell::maybe(row.offset)).collect());
+        }
+        page.table_or(&table, "no partitions");
+    }
 
     fn name(&self) -> String {
         format!(
@@ -93,27 +107,66 @@ impl RequestedOffset {
     }
 }
 
-/// Runs `kr offset list`.
+impl OffsetsArgs {
+    /// Returns the selected topics, or all but the internal ones.
+    pub async fn find_topics(&self, context: &mut Context) -> Result<Selected, CliError> {
+        // A mistyped position needs no connection.
+        self.positions()?;
+        if !self.topics.is_empty() {
+            return self.topics.find(context, false).await;
+        }
+
+        let all = context.client().await?.list_topics().await?;
+        Ok(all
+            .into_iter()
+            .filter(|topic| !topic.is_internal)
+            .map(|topic| (topic.name.clone(), Ok(topic)))
+            .collect())
+    }
+
+    /// Returns true if an option applies only to topics.
+    pub fn has_topic_options(&self) -> bool {
+        !self.at.is_empty() || self.partitions.is_some()
+    }
+
+    fn positions(&self) -> Result<Vec<RequestedOffset>, CliError> {
+        let now = Timestamp::now();
+        if self.at.is_empty() {
+            return Ok(vec![RequestedOffset::read("latest", now)?]);
+        }
+        self.at.iter().map(|text| RequestedOffset::read(text, now)).collect()
+    }
+}
+
+/// Runs `kr topic offsets`.
 pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let now = Timestamp::now();
-    let wanted =
-        args.at.iter().map(|text| RequestedOffset::read(text, now)).collect::<Result<Vec<_>, _>>()?;
+    let topics = args.find_topics(context).await?;
+    show(args, topics, context).await
+}
+
+/// Shows the offsets of the topics that were found.
+pub async fn show(args: &OffsetsArgs, topics: Selected, context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
-    let topics = if args.topics.is_empty() {
-        let mut all = context.client().await?.list_topics().await?;
-        all.retain(|topic| !topic.is_internal);
-        all
-    } else {
-        args.topics.find_existing(context, false, &mut report.failures).await?
-    };
+    let topics: Vec<_> =
+        successes(topics, &mut report.failures).into_iter().map(|(_, topic)| topic).collect();
     report.failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
+
     let client = context.client().await?;
-    for wanted in &wanted {
-        let asked: Vec<(TopicPartition, OffsetSpec)> =
-            partitions.iter().map(|topic_partition| (topic_partition.clone(), wanted.at)).collect();
-        let found = client.offsets_now(&asked, wanted.isolation).await;
+    let look_up = async |partitions: &[TopicPartition], at: OffsetSpec, isolation: IsolationLevel| {
+        let asked: Vec<_> = partitions.iter().map(|partition| (partition.clone(), at)).collect();
+        client.offsets_now(&asked, isolation).await
+    };
+    let is_range = args.at.is_empty();
+    let with_start: &[TopicPartition] = if is_range { &partitions } else { &[] };
+
+    for wanted in args.positions()? {
+        let (found, starts) = tokio::join!(
+            look_up(&partitions, wanted.at, wanted.isolation),
+            look_up(with_start, OffsetSpec::Earliest, wanted.isolation)
+        );
         for (topic_partition, found) in successes(found, &mut report.failures) {
+            let start = starts.get(&topic_partition).and_then(|start| start.as_ref().ok()?.offset);
             report.items.push(TopicOffsetRow {
                 topic: topic_partition.topic.to_string(),
                 partition: topic_partition.partition.0,
@@ -121,9 +174,12 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
                 offset: found.offset.map(|offset| offset.0),
                 timestamp_ms: found.timestamp_ms,
                 leader_epoch: found.leader_epoch.map(|epoch| epoch.0),
+                start: start.map(|offset| offset.0),
+                is_range,
             });
         }
     }
+
     report.items.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     context.show(&report)
 }

@@ -9,6 +9,7 @@ mod malicious;
 mod names;
 mod refusal;
 mod rows;
+mod siblings;
 mod tables;
 
 use std::collections::BTreeSet;

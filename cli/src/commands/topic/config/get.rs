@@ -1,6 +1,7 @@
 //! `kr topic config get`: shows values with their source, and all details with `-o wide` or as JSON.
 
-use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource};
+use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget};
+use kr_ops::config::unknown_key;
 
 use crate::commands::prelude::*;
 use crate::selection::topics::TopicSelection;
@@ -9,7 +10,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr topic config get orders
   kr topic config get orders --all -o wide
-  kr topic config get orders payments -k retention.ms";
+  kr topic config get orders payments retention.ms";
 
 /// Arguments of `kr topic config get`.
 #[derive(Debug, Args)]
@@ -143,17 +144,23 @@ published!(TopicConfigRow, "topic config get");
 
 /// Runs `kr topic config get`.
 pub async fn run(args: &GetArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let mut selection = args.topics.clone();
+    let keys = [selection.take_config_keys(), args.keys.clone()].concat();
+
     let mut report = Report::default();
-    let topics = args.topics.find_existing(context, false, &mut report.failures).await?;
+    let topics = selection.find_existing(context, false, &mut report.failures).await?;
     let client = context.client().await?;
     let detail = ConfigDetail { synonyms: true, documentation: true, keys: None };
     for (topic, configs) in super::read_configs(&client, &topics, detail, &mut report.failures).await? {
-        let is_wanted = |config: &ConfigEntry| match args.keys.as_slice() {
+        let is_wanted = |config: &ConfigEntry| match keys.as_slice() {
             [] => args.all || config.source == ConfigSource::Topic,
             keys => keys.contains(&config.name),
         };
-        for key in args.keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
-            context.warn(&format!("warning: topic \"{}\" has no config \"{key}\"", topic.name));
+        for key in keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
+            context.warn(&format!(
+                "warning: {}",
+                unknown_key::warning(&ConfigTarget::Topic(topic.name.clone()), key, &configs)
+            ));
         }
         let configs = configs.into_iter().filter(is_wanted).map(ConfigRow::from).collect();
         report.items.push(TopicConfigRow { topic: topic.name, configs });
