@@ -10,9 +10,10 @@ mod search;
 mod tests;
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
-use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{ArgMatches, Command};
 use kr_client::options::properties::is_secret;
 use kr_text::shell;
 
@@ -25,6 +26,9 @@ const STEPS_MAX: usize = 100;
 /// Maximum number of command lines in a hint.
 const SUGGESTIONS_MAX: usize = 3;
 
+const VALUES_ON_STDIN: &str =
+    "`kr produce TOPIC` reads one value from each line of standard input, or of a file";
+
 /// Results of translating a command line.
 #[derive(Debug, Default)]
 pub(crate) struct Guess {
@@ -36,6 +40,8 @@ pub(crate) struct Guess {
     notes: Vec<String>,
     /// Hint for a line that has no translation.
     fallback: String,
+    /// Patterns of the rules that were applied, so that a test can find those without an example.
+    patterns: Vec<&'static str>,
 }
 
 impl Guess {
@@ -48,7 +54,9 @@ impl Guess {
             let mut line = SplitLine::of(root, &words);
             line.rest.append(&mut line.between);
             let own = [&line.path[..], &line.rest].concat();
-            let next = match rules::apply(&own) {
+            let (pattern, rewritten) = rules::apply(&own).unzip();
+            guess.patterns.extend(pattern);
+            let next = match rewritten {
                 Some(Rewritten::Line(words)) => vec![words],
                 Some(Rewritten::Advice(advice)) => {
                     guess.notes.push(advice.to_owned());
@@ -78,6 +86,7 @@ impl Guess {
             std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
         match tree::parse(&args).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg)))
         {
+            Ok((_, matches)) if takes_value_for_file(matches) => self.notes.push(VALUES_ON_STDIN.to_owned()),
             Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
             Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
                 self.incomplete.push(format!("{shown} {}", missing.join(" ")));
@@ -98,6 +107,13 @@ impl Guess {
     pub(crate) fn hints_or_help(self) -> Vec<String> {
         Some(self.hints()).filter(|hints| !hints.is_empty()).unwrap_or(vec![self.fallback])
     }
+}
+
+/// Returns true for `kr produce TOPIC hello`, whose last word is not a file.
+fn takes_value_for_file(matches: &ArgMatches) -> bool {
+    let (command, arguments) = crate::args::innermost(matches);
+    let is_missing = |file: &PathBuf| file.as_os_str() != "-" && !file.exists();
+    command == "produce" && arguments.get_many("files").into_iter().flatten().any(is_missing)
 }
 
 fn help_hint(line: &SplitLine<'_>) -> String {

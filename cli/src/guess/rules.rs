@@ -19,14 +19,15 @@ pub(super) fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
     rules.map(|(pattern, result)| (pattern, result.trim()))
 }
 
-/// Applies the first rule that matches.
-pub(super) fn apply(words: &[String]) -> Option<Rewritten> {
+/// Applies the first rule that matches. Also returns its pattern.
+pub(super) fn apply(words: &[String]) -> Option<(&'static str, Rewritten)> {
     all().find_map(|(pattern, result)| {
         let (captures, rest) = find(pattern, words)?;
-        Some(match result.strip_prefix('"') {
+        let rewritten = match result.strip_prefix('"') {
             Some(advice) => Rewritten::Advice(advice.trim_end_matches('"')),
             None => Rewritten::Line(fill(result, &captures, rest)),
-        })
+        };
+        Some((pattern, rewritten))
     })
 }
 

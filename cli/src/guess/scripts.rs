@@ -79,7 +79,8 @@ fn foreign_flags(root: &Command, line: &SplitLine<'_>) -> Vec<usize> {
     (0..line.rest.len()).filter(|at| is_foreign(&line.rest[*at])).collect()
 }
 
-/// Translates one flag. A flag without an equivalent is left out, with a note.
+/// Translates one flag. A flag that is not needed is left out, with a note. Leaving out an unsupported one would change
+/// the result.
 pub(super) fn translate_flag(
     root: &Command,
     line: &SplitLine<'_>,
@@ -92,10 +93,11 @@ pub(super) fn translate_flag(
             {
                 return Some(words);
             }
-            if let Some(reason) = equivalent.strip_prefix("no: ").filter(|_| !line.command.has_subcommands())
+            if let Some(reason) =
+                equivalent.strip_prefix("unneeded: ").filter(|_| !line.command.has_subcommands())
             {
                 let (flag, _, length) = with_value(&line.rest[at..]).unwrap_or((&line.rest[at], "", 1));
-                notes.push(format!("{flag} has no equivalent: {reason}"));
+                notes.push(format!("{flag} is not needed: {reason}"));
                 return Some([&line.path, &line.rest[..at], &line.rest[at + length..]].concat());
             }
         }
@@ -142,7 +144,7 @@ pub(super) fn explain_flag(root: &Command, line: &SplitLine<'_>) -> Option<Strin
     foreign_flags(root, line).into_iter().find_map(|at| {
         let flag = line.rest[at].split('=').next()?;
         let equivalent = *equivalents(line, flag).first()?;
-        Some(match equivalent.strip_prefix("no: ") {
+        Some(match equivalent.strip_prefix("no: ").or(equivalent.strip_prefix("unneeded: ")) {
             Some(reason) => format!("{flag} has no equivalent: {reason}"),
             None => format!("for {flag}, use `{equivalent}`"),
         })

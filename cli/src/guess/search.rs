@@ -28,6 +28,10 @@ const BEFORE_A_NAME: [(&str, &str); 8] = [
     ("undo", "undo apply"),
 ];
 
+/// Nouns that people put after a verb such as `start` or `stop`.
+const NOUNS_OF_NODES: [&str; 8] =
+    ["cluster", "kafka", "container", "broker", "brokers", "node", "nodes", "controller"];
+
 /// Returns the lines that may be meant by one that ends at a noun. They start with their command.
 pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>> {
     let SplitLine { command, path, rest, .. } = line;
@@ -53,12 +57,24 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
         return vec![rest.clone()];
     }
     let below = named_below(command, word);
+    // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
+    let has_noun = after.first().is_some_and(|word| NOUNS_OF_NODES.contains(&word.as_str()));
+    if has_noun && below.iter().any(|found| found.starts_with(" dev ")) {
+        let swapped = [&after[..1], &rest[..1], &after[1..]].concat();
+        let is_whole_cluster = ["cluster", "container"].contains(&swapped[0].as_str());
+        return if is_whole_cluster { vec![swapped] } else { Vec::new() };
+    }
     if !below.is_empty() {
         return below.iter().flat_map(|found| with(found, after)).collect();
     }
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
     let typos: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
     match BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) {
+        Some((noun, _))
+            if typos.is_empty() && noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) =>
+        {
+            with("set", rest)
+        }
         Some((_, start)) if typos.is_empty() => {
             vec![[&words(start)[..], if synonyms.count() > 0 { after } else { rest }].concat()]
         }
@@ -66,12 +82,17 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
     }
 }
 
+/// Returns true for `KEY=VALUE`.
+fn is_pair(word: &str) -> bool {
+    !word.starts_with('-') && word.contains('=')
+}
+
 /// Reorders a line in the style of kubectl, such as `get topics` or `describe topic/orders`.
 fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String>> {
     let (target, rest) = after.split_first()?;
     let target: Vec<String> = target.splitn(2, '/').map(str::to_owned).collect();
     let noun = match rules::apply(&target[..1]) {
-        Some(Rewritten::Line(renamed)) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
+        Some((_, Rewritten::Line(renamed))) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
         _ => root.find_subcommand(&target[0]),
     };
     // In `kr use dev` and `kr describe t`, the second word is a name.

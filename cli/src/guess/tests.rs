@@ -22,14 +22,14 @@ configs --describe --entity-type brokers --entity-name 1 --all => broker config 
 configs --alter --topic t --delete-config a,b => topic config unset t a b
 configs --alter --add-config SCRAM-SHA-256=[password=p] --entity-type users --entity-name u => user set u --mechanism SCRAM-SHA-256
 metadata-quorum --bootstrap-server a:1 describe --replication => quorum replication --bootstrap-server a:1
-console-consumer --topic t --from-beginning --max-messages 5 => consume t --offset start --max-messages 5
-consume t --timeout-ms 5 => did you mean `kr consume t`?; --timeout-ms has no equivalent: reading ends at the current end of the topic
-console-producer --topic t --property parse.key=true --property key.separator=: => produce t --key-delim :
+console-consumer --topic t --from-beginning --max-messages 5 => consume t --from-beginning --max-messages 5
+consume t --timeout-ms 5 => did you mean `kr consume t`?; --timeout-ms is not needed: reading ends at the current end of the topic
+console-producer --topic t --property parse.key=true --property key.separator=: => produce t --property parse.key=true --property key.separator=:
 acls --add --allow-principal User:a --operation Read --topic t => acl add --allow-principal User:a --operation Read --topic t
 leader-election --election-type PREFERRED --all-topic-partitions => partition leaders elect --all-topic-partitions --preferred
 reassign-partitions --reassignment-json-file p.json --verify => reassign show p.json
--b a:1 -C -t t -o -5 -e -c1 => -b a:1 consume t -o -5 --limit 1
--G g t => consume t --group g --commit --follow
+-b a:1 -C -t t -o -5 -e -c1 => -b a:1 consume t -o -5 -e --limit 1
+-G g t => consume t --group g --commit
 -Q -t t:0:-1 => offset list t --partition 0 --at -1
 group seek g --to start => group reset g --to start --all-topics
 group seek g --to end --topics t => group reset g --to end --topics t
@@ -58,6 +58,7 @@ version => --version
 topic create t --partitons 3 => topic create t --partitions 3
 -vv describe group $(x) => -vv group describe '$(x)'
 list topics -X sasl.password=a => topic list -X sasl.password=SECRET
+connect list => list the commands with `kr --help`
 group leek => list the commands with `kr group --help`
 broker trim 1 => list the commands with `kr broker --help`
 -c dev frobnicate => list the commands with `kr --help`
@@ -90,4 +91,16 @@ fn rules_name_existing_options() {
             );
         }
     }
+}
+
+#[test]
+fn every_rule_has_an_example_that_runs() {
+    let root = tree::full();
+    let examples = include_str!("../../tests/data/hints.txt").lines().filter(|line| !line.starts_with('#'));
+    let typed = examples.filter_map(|line| Some(line.split_once(" => ")?.0.replace('\'', "")));
+    let applied: Vec<&str> = typed.flat_map(|line| Guess::of(&root, &words(&line)).patterns).collect();
+
+    let without_example: Vec<&str> =
+        rules::all().map(|(pattern, _)| pattern).filter(|pattern| !applied.contains(pattern)).collect();
+    assert_eq!(without_example, [""; 0]);
 }

@@ -10,6 +10,7 @@ mod documents;
 mod fault_rules;
 mod faults;
 mod fixture;
+mod guesses;
 mod hints;
 mod interchange;
 mod kafka_scripts;

@@ -1,5 +1,5 @@
-//! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, or is not supported ("no") with
-//! a reason or an alternative. `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1`
+//! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, or is not supported ("no") or not
+//! needed ("unneeded"), with a reason. `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1`
 //! updates it. The options are those in the `--help` of the tools of Kafka 4.3.1, and those announced for 4.4
 //! (`tests/data/apache-flags.tsv`).
 
@@ -44,7 +44,7 @@ fn every_row_has_a_valid_command_or_a_reason() {
         .filter_map(|(tool, flag, equivalent)| {
             let why = match equivalent.split_once(' ') {
                 Some(("kr", rest)) => missing(&command, rest)?,
-                Some(("no:", reason)) if !reason.trim().is_empty() => return None,
+                Some(("no:" | "unneeded:", reason)) if !reason.trim().is_empty() => return None,
                 _ => "is neither a command nor a reason".to_owned(),
             };
             Some(format!("{tool} {flag}: {equivalent}: {why}"))
@@ -102,7 +102,7 @@ fn page() -> String {
     }
     let mut text = format!(
         "# Apache Kafka's tools and `kr`\n\n\
-         The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported.\n\
+         The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported or not needed.\n\
          You can also type the line of a script after `kr`, which prints its translation. VALUE is the value of the flag.\n\
          `.ci/refresh` generates this page from `parity.tsv`.\n\n\
          Unless a table lists them, these flags are the same in `kr`:\n{}.\n",
@@ -112,9 +112,10 @@ fn page() -> String {
     for (tool, lines) in &tools {
         text.push_str(&format!("\n## {tool}\n\n| flag | in `kr` |\n|---|---|\n"));
         for (equivalent, flags) in lines {
-            let equivalent = match equivalent.strip_prefix("no: ") {
-                Some(reason) => format!("not supported: {reason}"),
-                None => format!("`{equivalent}`"),
+            let equivalent = match equivalent.split_once(": ") {
+                Some(("no", reason)) => format!("not supported: {reason}"),
+                Some(("unneeded", reason)) => format!("not needed: {reason}"),
+                _ => format!("`{equivalent}`"),
             };
             text.push_str(&format!("| {} | {equivalent} |\n", flags.join(", ")));
         }
