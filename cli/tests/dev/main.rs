@@ -190,6 +190,8 @@ fn second_up_reports_the_running_cluster() {
     let second = user.item(&["dev", "up", "-n", "1"]);
     assert_eq!(second["already_running"], true);
     assert_eq!(second["pid"], first["pid"]);
+    assert_eq!(first["ports"].as_array().map(Vec::len), Some(2), "a broker and a controller: {first}");
+    assert_eq!(second["ports"], first["ports"]);
     assert!(user.done(&["dev", "up", "-d"]).contains("is already running"));
     let listed = user.item(&["dev", "list"]);
     assert_eq!((&listed["name"], &listed["running"]), (&Value::from("dev"), &Value::from(true)));

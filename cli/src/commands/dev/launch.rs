@@ -192,6 +192,7 @@ async fn wait_for_new_cluster(
         kr_context: None,
         secure: state.secure.map(|mode| mode.name().to_owned()),
         users: SecurityDir::of(cluster.cluster_dir()).users().map_err(up_error)?,
+        ports: state.ports().collect(),
     })
 }
 
@@ -208,10 +209,14 @@ async fn describe_running_cluster(
         remote.create_topics(topics, launch.ready_timeout).await.map_err(remote_error)?;
     }
     let status = remote.status().await.map_err(remote_error)?;
-    let users = SecurityDir::of(&cluster_directory(context, &status.name)?).users().map_err(up_error)?;
+    let cluster_dir = cluster_directory(context, &status.name)?;
+    let users = SecurityDir::of(&cluster_dir).users().map_err(up_error)?;
+    let state = cluster_dir.state().ok().flatten();
+
     Ok(ReadyCluster {
         secure: status.secure,
         users,
+        ports: state.iter().flat_map(|state| state.ports()).collect(),
         name: status.name,
         cluster_id: status.cluster_id,
         bootstrap_servers: status.bootstrap,

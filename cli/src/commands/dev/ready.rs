@@ -1,6 +1,6 @@
 //! Description of a cluster that is ready, as `kr dev up` prints it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -38,6 +38,9 @@ pub struct ReadyCluster {
     pub secure: Option<String>,
     /// Directory with the credentials and client files of each user; empty without `--secure`.
     pub users: BTreeMap<String, PathBuf>,
+    /// All ports that it listens on, also those of the controllers, in ascending order.
+    #[serde(default)]
+    pub ports: BTreeSet<u16>,
 }
 
 impl Item for ReadyCluster {
@@ -51,9 +54,11 @@ impl Item for ReadyCluster {
                 page.line(&format!("cluster \"{}\" is ready after {} ms", ready.name, ready.ready_ms));
             }
             let nodes: Vec<_> = ready.nodes.iter().map(ToString::to_string).collect();
+            let ports: Vec<_> = ready.ports.iter().map(ToString::to_string).collect();
             let mut fields = vec![
                 ("bootstrap", ready.bootstrap_servers.clone()),
                 ("nodes", nodes.join(", ")),
+                ("ports", ports.join(", ")),
                 ("data", ready.data_dir.display().to_string()),
                 ("context", ready.kr_context.clone().unwrap_or_else(|| "-".to_owned())),
             ];

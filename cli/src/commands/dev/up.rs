@@ -33,7 +33,7 @@ pub struct UpArgs {
     #[command(flatten)]
     pub files: FileArgs,
 
-    /// Port of the first broker; the others follow; 0 selects free ports, as --snapshot does [default: 9092]
+    /// Port of the first broker; the others follow, and controllers add 10000; 0 selects free ports, as --snapshot does [default: 9092]
     #[arg(long, value_name = "PORT")]
     pub port: Option<u16>,
 
