@@ -12,4 +12,5 @@ mod settings;
 mod text;
 mod tidy;
 mod tree;
+mod version;
 mod wording;
