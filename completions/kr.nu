@@ -6,7 +6,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -25,7 +25,7 @@ module completions {
   # Run a local Kafka cluster and inject faults
   export extern "kr dev" [
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -96,7 +96,7 @@ module completions {
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
-    --port: string            # Port of the first broker; the others follow; 0 selects free ports, as --snapshot does [default: 9092]
+    --port: string            # Port of the first broker; the others follow, and controllers add 10000; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --container               # Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every address, and keep no settings of earlier starts
@@ -112,7 +112,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -145,7 +145,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -223,7 +223,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -243,7 +243,7 @@ module completions {
   # Give a test fixture a cluster that ends with the process of the tests
   export extern "kr dev fixture" [
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -315,7 +315,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -338,7 +338,7 @@ module completions {
     --heal                    # If nodes, links or disks have faults, undo all faults and wait until the cluster is ready
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -361,7 +361,7 @@ module completions {
     --since-ms: string        # Start of the test, in milliseconds since 1970
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -393,7 +393,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -425,7 +425,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -458,7 +458,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -477,7 +477,7 @@ module completions {
   # Add and remove nodes of a running cluster, or replace their disks
   export extern "kr dev node" [
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -517,7 +517,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -549,7 +549,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -583,7 +583,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -605,7 +605,7 @@ module completions {
   # Save the state of a cluster, and start clusters from it
   export extern "kr dev snapshot" [
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -637,7 +637,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -670,7 +670,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -704,7 +704,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -735,7 +735,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -758,7 +758,7 @@ module completions {
     --follow(-F)              # Keep running and print new lines
     --tail: string            # Only show the last N lines
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -805,7 +805,7 @@ module completions {
     --from: string@"nu-complete kr dev trace from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
     --schema-registry: string # Requests to the schema registry instead of the nodes: all, or by method and path, such as --schema-registry='GET /schemas/*'
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -846,7 +846,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -867,7 +867,7 @@ module completions {
   # Inject errors, delays and lost responses into requests
   export extern "kr dev fault" [
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -927,7 +927,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -959,7 +959,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -991,7 +991,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1025,7 +1025,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1059,7 +1059,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1093,7 +1093,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1128,7 +1128,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1161,7 +1161,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1194,7 +1194,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1228,7 +1228,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1261,7 +1261,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1294,7 +1294,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1330,7 +1330,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1365,7 +1365,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1400,7 +1400,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1435,7 +1435,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1468,7 +1468,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1503,7 +1503,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1535,7 +1535,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1573,7 +1573,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1611,7 +1611,7 @@ module completions {
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1667,7 +1667,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1688,7 +1688,7 @@ module completions {
   export extern "kr dev supervise" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1712,7 +1712,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1753,7 +1753,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1794,7 +1794,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1836,7 +1836,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1875,7 +1875,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1909,7 +1909,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1950,7 +1950,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -1973,7 +1973,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2009,7 +2009,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2046,7 +2046,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2082,7 +2082,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2120,7 +2120,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2157,7 +2157,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2189,7 +2189,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2215,7 +2215,7 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
-    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970
+    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
     --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --output(-o): string@"nu-complete kr topic offsets output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -2227,7 +2227,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2267,7 +2267,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2302,7 +2302,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2339,7 +2339,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2372,7 +2372,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2428,7 +2428,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key
+    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -2437,10 +2437,10 @@ module completions {
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
     --file-per-record         # Write each file as one record
     --file-key: string@"nu-complete kr topic produce file_key" # Use the name of each file as the key of its record
-    --compression(-z): string@"nu-complete kr topic produce compression" # Compression codec
-    --acks: string@"nu-complete kr topic produce acks" # Replicas that must acknowledge a record
+    --compression(-z): string@"nu-complete kr topic produce compression" # Compression codec [default: none]
+    --acks: string@"nu-complete kr topic produce acks" # Replicas that must acknowledge a record [default: all]
     --transactional-id: string # Write all records in one transaction with this transactional id
-    --transaction-timeout: string # Time after which the broker aborts the transaction
+    --transaction-timeout: string # Time after which the broker aborts the transaction [default: 1m]
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
     --output(-o): string@"nu-complete kr topic produce output" # Output format of the summary
@@ -2452,11 +2452,14 @@ module completions {
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
     --json-style: string@"nu-complete kr topic produce json_style" # Spelling of values in JSON [default: readable]
     --schema-id-in: string@"nu-complete kr topic produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
+    -P                        # Produce, as in kcat
+    -l                        # Read files line by line, as in kcat
+    --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2528,11 +2531,20 @@ module completions {
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
     --json-style: string@"nu-complete kr topic consume json_style" # Spelling of values in JSON [default: readable]
+    --from-beginning          # Same as --offset start
+    -e                        # Stop at the current end, as in kcat
+    -C                        # Consume, as in kcat
+    -u                        # Print records as they arrive, as in kcat
+    --whitelist: string       # Same as TOPIC with --regex
+    --isolation-level: string # Same as the property isolation.level
+    --formatter: string       # One of Kafka's own formatters
+    --key-deserializer: string # Same as the property key.deserializer
+    --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2554,7 +2566,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2592,7 +2604,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2633,7 +2645,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2672,7 +2684,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2709,7 +2721,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2756,7 +2768,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2797,7 +2809,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2835,7 +2847,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2875,7 +2887,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2910,7 +2922,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2950,7 +2962,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -2972,7 +2984,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3006,7 +3018,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3028,7 +3040,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3064,7 +3076,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3100,7 +3112,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3122,7 +3134,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3156,7 +3168,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3178,7 +3190,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3209,7 +3221,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3231,7 +3243,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3262,7 +3274,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3296,7 +3308,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3330,7 +3342,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3364,7 +3376,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3386,7 +3398,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3427,7 +3439,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3462,7 +3474,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3484,7 +3496,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3522,7 +3534,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3561,7 +3573,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3596,7 +3608,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3631,7 +3643,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3653,7 +3665,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3677,7 +3689,7 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat names as regular expressions that match whole names
     --prefix                  # Treat names as name prefixes
-    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970
+    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
     --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --group(-g): string       # Show the committed offsets of this group; may be repeated
     --output(-o): string@"nu-complete kr offset list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -3690,7 +3702,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3731,7 +3743,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3769,7 +3781,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3805,7 +3817,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3841,7 +3853,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3897,7 +3909,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -3906,10 +3918,10 @@ module completions {
     --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
     --file-per-record         # Write each file as one record
     --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
-    --compression(-z): string@"nu-complete kr produce compression" # Compression codec
-    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record
+    --compression(-z): string@"nu-complete kr produce compression" # Compression codec [default: none]
+    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record [default: all]
     --transactional-id: string # Write all records in one transaction with this transactional id
-    --transaction-timeout: string # Time after which the broker aborts the transaction
+    --transaction-timeout: string # Time after which the broker aborts the transaction [default: 1m]
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
     --output(-o): string@"nu-complete kr produce output" # Output format of the summary
@@ -3921,11 +3933,14 @@ module completions {
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
     --json-style: string@"nu-complete kr produce json_style" # Spelling of values in JSON [default: readable]
     --schema-id-in: string@"nu-complete kr produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
+    -P                        # Produce, as in kcat
+    -l                        # Read files line by line, as in kcat
+    --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -3997,11 +4012,20 @@ module completions {
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
     --json-style: string@"nu-complete kr consume json_style" # Spelling of values in JSON [default: readable]
+    --from-beginning          # Same as --offset start
+    -e                        # Stop at the current end, as in kcat
+    -C                        # Consume, as in kcat
+    -u                        # Print records as they arrive, as in kcat
+    --whitelist: string       # Same as TOPIC with --regex
+    --isolation-level: string # Same as the property isolation.level
+    --formatter: string       # One of Kafka's own formatters
+    --key-deserializer: string # Same as the property key.deserializer
+    --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4072,11 +4096,20 @@ module completions {
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
     --json-style: string@"nu-complete kr tail json_style" # Spelling of values in JSON [default: readable]
+    --from-beginning          # Same as --offset start
+    -e                        # Stop at the current end, as in kcat
+    -C                        # Consume, as in kcat
+    -u                        # Print records as they arrive, as in kcat
+    --whitelist: string       # Same as TOPIC with --regex
+    --isolation-level: string # Same as the property isolation.level
+    --formatter: string       # One of Kafka's own formatters
+    --key-deserializer: string # Same as the property key.deserializer
+    --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4121,7 +4154,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4187,7 +4220,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4209,7 +4242,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4244,7 +4277,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4285,7 +4318,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4324,7 +4357,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4369,7 +4402,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4410,7 +4443,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4445,7 +4478,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4467,7 +4500,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4498,7 +4531,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4536,7 +4569,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4570,7 +4603,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4592,7 +4625,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4629,7 +4662,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4666,7 +4699,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4698,7 +4731,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4737,7 +4770,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4768,7 +4801,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4808,7 +4841,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4845,7 +4878,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4875,7 +4908,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4897,7 +4930,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4928,7 +4961,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4959,7 +4992,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -4993,7 +5026,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5024,7 +5057,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5061,7 +5094,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5082,7 +5115,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5114,7 +5147,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5145,7 +5178,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5179,7 +5212,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5212,7 +5245,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5234,7 +5267,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5268,7 +5301,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5281,7 +5314,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
+    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4; keys may follow
   ]
 
   def "nu-complete kr broker config set output" [] {
@@ -5303,7 +5336,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5337,7 +5370,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5372,7 +5405,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5407,7 +5440,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5440,7 +5473,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5462,7 +5495,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5493,7 +5526,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5527,7 +5560,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5561,7 +5594,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5596,7 +5629,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5618,7 +5651,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5649,7 +5682,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5681,7 +5714,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5703,7 +5736,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5734,7 +5767,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5765,7 +5798,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5799,7 +5832,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5834,7 +5867,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5856,7 +5889,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5889,7 +5922,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5902,7 +5935,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME; keys may follow
   ]
 
   def "nu-complete kr config set output" [] {
@@ -5923,7 +5956,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5957,7 +5990,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -5992,7 +6025,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6027,7 +6060,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6050,7 +6083,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6071,7 +6104,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6112,7 +6145,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6152,7 +6185,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6193,7 +6226,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6233,7 +6266,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6274,7 +6307,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6314,7 +6347,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6345,7 +6378,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6385,7 +6418,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6417,7 +6450,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6451,7 +6484,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6473,7 +6506,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6505,7 +6538,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6539,7 +6572,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6560,7 +6593,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6602,7 +6635,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6634,7 +6667,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6667,7 +6700,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6689,7 +6722,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6725,7 +6758,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6756,7 +6789,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6789,7 +6822,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6826,7 +6859,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6860,7 +6893,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6893,7 +6926,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6915,7 +6948,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6947,7 +6980,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -6980,7 +7013,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7015,7 +7048,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7047,7 +7080,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7079,7 +7112,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7112,7 +7145,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7133,7 +7166,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7164,7 +7197,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7195,7 +7228,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7231,7 +7264,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7264,7 +7297,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7286,7 +7319,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7345,7 +7378,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7406,7 +7439,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7479,7 +7512,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7545,7 +7578,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7567,7 +7600,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7632,7 +7665,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7698,7 +7731,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7764,7 +7797,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7830,7 +7863,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7896,7 +7929,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -7962,7 +7995,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8028,7 +8061,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8094,7 +8127,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8154,7 +8187,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8202,7 +8235,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8256,7 +8289,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8306,7 +8339,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8367,7 +8400,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8389,7 +8422,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8448,7 +8481,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8490,7 +8523,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8550,7 +8583,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8614,7 +8647,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8657,7 +8690,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8690,7 +8723,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8725,7 +8758,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8746,7 +8779,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8799,7 +8832,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8847,7 +8880,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8902,7 +8935,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8933,7 +8966,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -8967,7 +9000,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9006,7 +9039,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9027,7 +9060,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9058,7 +9091,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9090,7 +9123,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9131,7 +9164,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9170,7 +9203,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9192,7 +9225,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9228,7 +9261,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9260,7 +9293,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9295,7 +9328,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9331,7 +9364,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9353,7 +9386,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9390,7 +9423,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9427,7 +9460,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9465,7 +9498,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9505,7 +9538,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9540,7 +9573,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9572,7 +9605,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9607,7 +9640,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9650,7 +9683,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9684,7 +9717,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9705,7 +9738,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9736,7 +9769,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9767,7 +9800,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9801,7 +9834,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9823,7 +9856,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9854,7 +9887,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9875,7 +9908,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9907,7 +9940,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9938,7 +9971,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -9986,7 +10019,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10034,7 +10067,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10057,7 +10090,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10079,7 +10112,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10120,7 +10153,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10150,7 +10183,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10182,7 +10215,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10205,7 +10238,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10230,7 +10263,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -10253,7 +10286,7 @@ module completions {
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
     --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
