@@ -89,6 +89,9 @@ fn compile_with(
     if is_descriptor || moved.message_type == root.file_descriptor_proto().message_type {
         return Ok(compiled);
     }
+
+    // A large schema must not be in memory three times.
+    drop((compiled, root));
     files.0.insert(ROOT.to_owned(), Parsed(moved.into(), rewritten).finish()?);
     link(files)
 }
