@@ -78,10 +78,14 @@ async fn introduce(
     let early = || metadata_request(Topics::Named(&[]));
     let (versions, metadata) =
         tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
-    versions?;
-    if let Ok(metadata) = metadata {
-        return Ok((Arc::new(connection), metadata));
+    match (versions, metadata) {
+        // The first timeout closes the connection, so the other request has only lost it.
+        (Err(_), Err(late @ Error::NoAnswer { .. })) => return Err(late),
+        (Err(error), _) => return Err(error),
+        (Ok(_), Ok(metadata)) => return Ok((Arc::new(connection), metadata)),
+        (Ok(_), Err(_)) => {}
     }
+
     // The assumed version was wrong. Brokers close the connection after a request with an unsupported version.
     let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
     let connection =

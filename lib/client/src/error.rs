@@ -320,8 +320,10 @@ impl Error {
                 "the cluster advertises this address; `kr context doctor` tests all of them, and suggests a tunnel",
             ),
             Self::NoAnswer { api: "DescribeQuorum", .. } => Some(
-                "only the active controller knows this, and there is none without a majority of the controllers",
+                "only the active controller knows this, and there is none without a majority of the controllers; \
+                 if it is only slow, allow more time with --timeout",
             ),
+            Self::NoAnswer { .. } => Some("if the broker is only slow, allow more time with --timeout"),
             Self::WrongBroker { .. } => Some(
                 "each broker needs its own address: check the address map, forwarded ports and advertised.listeners",
             ),

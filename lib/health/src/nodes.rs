@@ -42,7 +42,7 @@ impl Process {
             }
             Self::Down => "its process is down",
             Self::Frozen => {
-                "its process is frozen: paused, in a long garbage collection, or waiting for a disk"
+                "its process is frozen or slow: paused, overloaded, in a long garbage collection, or waiting for a disk"
             }
             Self::NoRoute => "its host does not answer: it is down, or the network is",
             Self::Unreachable(_) => "cannot be reached from this machine",

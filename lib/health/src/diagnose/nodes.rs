@@ -39,10 +39,14 @@ fn absent(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     let process = facts.nodes.processes.get(&id);
     // Until the controller fences a broker, only the quorum can confirm that other nodes miss it too.
     let is_missed = facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
+    // A broker that is not fenced still sends heartbeats, or has only just stopped.
+    let is_only_late = matches!(state, BrokerState::Silent(_)) && process == Some(&Process::Frozen);
+
     let (kind, title) = match (&state, process) {
         (BrokerState::ShutDown, None | Some(Process::Down)) => {
             (CauseKind::BrokerDown, "is down after a clean shutdown")
         }
+        _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
         (BrokerState::Silent(_), _) if !is_missed || process != Some(&Process::Down) => {
             (CauseKind::BrokerUnreachable, "does not answer")
@@ -68,7 +72,8 @@ fn absent(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         _ => format!("{address} {}", process.observation()),
     });
     let next = process.and_then(|process| process.next(&name)).unwrap_or_else(|| finding.next());
-    cause.because(seen).then(format!("{next}, then `kr wait --for isr-full`"))
+    let cause = cause.because(seen).then(format!("{next}, then `kr wait --for isr-full`"));
+    if is_only_late { cause.then("if it is only slow, allow more time with --timeout") } else { cause }
 }
 
 fn disks(facts: &Facts, id: NodeId, has_offline_replicas: bool) -> impl Iterator<Item = Cause> {
