@@ -69,5 +69,7 @@ async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<Strin
         let near = nearest(name, known.iter().map(String::as_str))?;
         Some(format!("did you mean \"{near}\"?"))
     };
-    unknown.iter().filter_map(propose).collect()
+    let mut proposals: Vec<String> = unknown.iter().filter_map(propose).collect();
+    proposals.dedup();
+    proposals
 }

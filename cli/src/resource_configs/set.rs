@@ -2,7 +2,7 @@
 
 use kr_ops::config::edit::Edits;
 use kr_ops::config::entity::name_of;
-use kr_ops::config::key_change::{KeyChange, format_value};
+use kr_ops::config::key_change::KeyChange;
 use kr_ops::report::Failure;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -43,15 +43,9 @@ impl ConfigChangeRow for ConfigSetRow {
             after: change.own_after.clone().filter(|_| !change.is_sensitive),
             sensitive: change.is_sensitive,
             changed: !change.is_idle(),
-            shown_before: format_value(change.before.as_ref(), change.own_before.is_none()),
-            shown_after: format_value(change.after.as_ref(), change.own_after.is_none()),
+            shown_before: change.shown_before(),
+            shown_after: change.shown_after(),
         }
-    }
-}
-
-impl ConfigSetRow {
-    fn value_cell(&self, value: &str) -> Cell {
-        Cell::text(if self.sensitive { "(secret)" } else { value })
     }
 }
 
@@ -60,8 +54,8 @@ impl Item for ConfigSetRow {
     const COLUMNS: Columns<Self> = &[
         ("ENTITY", |row| Cell::text(&row.entity)),
         ("CONFIG", |row| Cell::text(&row.key)),
-        ("BEFORE", |row| row.value_cell(&row.shown_before)),
-        ("AFTER", |row| row.value_cell(&row.shown_after)),
+        ("BEFORE", |row| Cell::text(&row.shown_before)),
+        ("AFTER", |row| Cell::text(&row.shown_after)),
     ];
     const IF_EMPTY: &str = "nothing to change";
 

@@ -98,6 +98,11 @@ struct GroupConfigChangeRow {
     before: Option<String>,
     /// New override of the group; null if there is none.
     after: Option<String>,
+    /// Effective values, for people.
+    #[serde(skip)]
+    shown_before: String,
+    #[serde(skip)]
+    shown_after: String,
 }
 
 impl ConfigChangeRow for GroupConfigChangeRow {
@@ -107,6 +112,8 @@ impl ConfigChangeRow for GroupConfigChangeRow {
             name: change.key.clone(),
             before: change.own_before.clone(),
             after: change.own_after.clone(),
+            shown_before: change.shown_before(),
+            shown_after: change.shown_after(),
         }
     }
 
@@ -120,8 +127,8 @@ impl Item for GroupConfigChangeRow {
     const COLUMNS: Columns<Self> = &[
         ("GROUP", |row| Cell::text(&row.group)),
         ("CONFIG|NAME", |row| Cell::text(&row.name)),
-        ("BEFORE", |row| Cell::text_or_dash(row.before.as_deref())),
-        ("AFTER", |row| Cell::text_or_dash(row.after.as_deref())),
+        ("BEFORE", |row| Cell::text(&row.shown_before)),
+        ("AFTER", |row| Cell::text(&row.shown_after)),
     ];
     const IF_EMPTY: &str = "nothing to change";
 

@@ -44,6 +44,20 @@ pub struct KeyChange {
 }
 
 impl KeyChange {
+    /// Returns the effective value before the change, for people.
+    pub fn shown_before(&self) -> String {
+        self.shown(self.before.as_ref(), self.own_before.is_none())
+    }
+
+    /// Returns the effective value after the change, for people.
+    pub fn shown_after(&self) -> String {
+        self.shown(self.after.as_ref(), self.own_after.is_none())
+    }
+
+    fn shown(&self, value: Option<&String>, is_default: bool) -> String {
+        if self.is_sensitive { "(secret)".to_owned() } else { format_value(value, is_default) }
+    }
+
     /// Calculates the effect of an edit on a resource with these configs.
     pub fn of(target: &ConfigTarget, edit: &ConfigEdit, configs: &[ConfigEntry]) -> Self {
         let entry = configs.iter().find(|entry| entry.name == edit.name);

@@ -66,7 +66,8 @@ fn meant_key<'a>(target: &ConfigTarget, key: &str, configs: &'a [ConfigEntry]) -
     }
 
     let of_topic_key = topic_key(key).and_then(|key| key.synonyms.first().copied());
-    of_topic_key.or_else(|| nearest(key, reported.chain(broker_keys().map(|key| key.name))))
+    let of_kafka = broker_keys().map(|key| key.name).chain(RATES).chain([DIRECTORY_RATE]);
+    of_topic_key.or_else(|| nearest(key, reported.chain(of_kafka)))
 }
 
 #[cfg(test)]
@@ -75,9 +76,11 @@ mod tests {
 
     #[test]
     fn mistyped_key_and_topic_key_get_the_name_of_the_broker_config() {
-        for (key, meant) in
-            [("min.insync.replica", "min.insync.replicas"), ("max.message.bytes", "message.max.bytes")]
-        {
+        for (key, meant) in [
+            ("min.insync.replica", "min.insync.replicas"),
+            ("max.message.bytes", "message.max.bytes"),
+            ("follower.replication.throttle.rate", "follower.replication.throttled.rate"),
+        ] {
             assert!(lacks_effect(&ConfigEdit::set(key, "2"), &[]), "{key}");
             assert_eq!(
                 warning(&ConfigTarget::BrokerDefault, key, &[]),

@@ -10,7 +10,7 @@ use kr_text::count::counted;
 use super::state::{MIN_ISR, State};
 use super::verdict::{Review, Risk, Step, Warning};
 use super::{elections, judge, limits, predict};
-use crate::config::key_change::{KeyChange, TargetName, format_value};
+use crate::config::key_change::{KeyChange, TargetName};
 use crate::topic::measure::all_partitions;
 
 pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
@@ -125,14 +125,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
 }
 
 fn row(change: &KeyChange, name: TargetName) -> String {
-    let (old, new) = match change.is_sensitive {
-        true => ("(secret)".to_owned(), "(secret)".to_owned()),
-        false => (
-            format_value(change.before.as_ref(), change.own_before.is_none()),
-            format_value(change.after.as_ref(), change.own_after.is_none()),
-        ),
-    };
-    format!("{}: {}: {old} -> {new}", name(&change.target), change.key)
+    format!("{}: {}: {} -> {}", name(&change.target), change.key, change.shown_before(), change.shown_after())
 }
 
 fn side_effect(change: &KeyChange, name: TargetName, state: &State) -> Option<String> {

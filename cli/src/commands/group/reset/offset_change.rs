@@ -30,6 +30,7 @@ fn note(row: &OffsetChange) -> Cell {
         Some(false) => "not verified",
         Some(true) if row.current == Some(row.new) => "unchanged",
         Some(true) => "set",
+        None if row.current == Some(row.new) => "unchanged",
         None => "would be set",
     };
     match row.out_of_range {
