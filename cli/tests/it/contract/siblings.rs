@@ -31,6 +31,16 @@ fn names_of_a_listing_are_read_by_the_next_command() {
 }
 
 #[test]
+fn command_for_one_name_reads_one_and_refuses_more() {
+    let test = TestRun::new();
+    let run = |input| test.run_in(with_input(input), "topic add-partitions", "- 4 --dry-run", &[]);
+    assert_eq!(run("orders\n").page(), test.run("topic add-partitions", "orders 4 --dry-run", &[]).page());
+
+    let ran = run("orders\npayments\n");
+    assert!(ran.code == 2 && ran.stderr.contains("takes one name"), "{}", ran.page());
+}
+
+#[test]
 fn empty_list_gives_a_document_without_items() {
     let ran = TestRun::new().run_in(with_input("\n"), "broker describe", "- -o json", &[]);
     let document: serde_json::Value = serde_json::from_str(&ran.stdout).unwrap();
