@@ -1,8 +1,10 @@
 //! Translates a wrong guess into the command line that the user meant. The result is only printed, never run.
 //!
 //! A line is rewritten step by step: by [`rules`] for other tools, by the table of Kafka's [`scripts`], and by a
-//! [`search`] in the command tree. It is suggested only if the parser then knows all its words.
+//! [`search`] in the command tree. It is suggested only if the parser then knows all its words, and gets the
+//! [`defaults`] of its tool.
 
+mod defaults;
 mod rules;
 mod scripts;
 mod search;
@@ -19,6 +21,7 @@ use kr_text::shell;
 
 use crate::split_line::SplitLine;
 use crate::tree;
+use defaults::{Tool, Translation};
 use rules::Rewritten;
 
 /// Maximum number of steps of a translation.
@@ -48,16 +51,20 @@ impl Guess {
     /// Translates the words after the name of the program.
     pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
         let mut guess = Self::default();
+        let start = SplitLine::of(root, typed);
+        let tool = start.path.is_empty().then(|| Tool::of(start.rest.first()?)).flatten();
+
         let mut pending = std::collections::VecDeque::from([typed.to_vec()]);
         for step in 0..STEPS_MAX {
             let Some(words) = pending.pop_front() else { break };
             let mut line = SplitLine::of(root, &words);
+            let leading = line.leading.clone();
             line.rest.append(&mut line.between);
             let own = [&line.path[..], &line.rest].concat();
             let (pattern, rewritten) = rules::apply(&own).unzip();
             guess.patterns.extend(pattern);
             let next = match rewritten {
-                Some(Rewritten::Line(words)) => vec![words],
+                Some(Rewritten::Lines(lines)) => lines,
                 Some(Rewritten::Advice(advice)) => {
                     guess.notes.push(advice.to_owned());
                     continue;
@@ -72,21 +79,31 @@ impl Guess {
             if next.is_empty() {
                 guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
                 if step > 0 {
-                    guess.add(&[&line.leading[..], &own].concat());
+                    guess.add(line, tool, typed);
                 }
             }
-            pending.extend(next.into_iter().map(|words| [line.leading.clone(), words].concat()));
+            pending.extend(next.into_iter().map(|words| [leading.clone(), words].concat()));
         }
         guess
     }
 
-    fn add(&mut self, words: &[String]) {
+    /// Adds a translation if it parses, or lacks only arguments.
+    fn add(&mut self, mut line: SplitLine<'_>, tool: Option<Tool>, typed: &[String]) {
+        let whole = |line: &SplitLine<'_>| [&line.leading[..], &line.path, &line.rest].concat();
+        let files = parse(&whole(&line)).map(|matches| files_to_produce(&matches)).unwrap_or_default();
+        if files.iter().any(|file| !file.exists()) {
+            // The last word of `kr send orders hello` is a value.
+            return self.notes.push(VALUES_ON_STDIN.to_owned());
+        }
+        if let Some(tool) = tool {
+            let command = line.path.join(" ");
+            Translation { command, words: &mut line.rest, typed, has_files: !files.is_empty() }
+                .keep_defaults_of(tool);
+        }
+
+        let words = whole(&line);
         let shown = words.iter().fold("kr".to_owned(), |line, word| format!("{line} {}", shown_word(word)));
-        let args: Vec<OsString> =
-            std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
-        match tree::parse(&args).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg)))
-        {
-            Ok((_, matches)) if takes_value_for_file(matches) => self.notes.push(VALUES_ON_STDIN.to_owned()),
+        match parse(&words).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
             Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
             Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
                 self.incomplete.push(format!("{shown} {}", missing.join(" ")));
@@ -109,11 +126,18 @@ impl Guess {
     }
 }
 
-/// Returns true for `kr produce TOPIC hello`, whose last word is not a file.
-fn takes_value_for_file(matches: &ArgMatches) -> bool {
+fn parse(words: &[String]) -> Result<ArgMatches, clap::Error> {
+    let args: Vec<OsString> = std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
+    tree::parse(&args).map(|(_, matches)| matches)
+}
+
+fn files_to_produce(matches: &ArgMatches) -> Vec<PathBuf> {
     let (command, arguments) = crate::args::innermost(matches);
-    let is_missing = |file: &PathBuf| file.as_os_str() != "-" && !file.exists();
-    command == "produce" && arguments.get_many("files").into_iter().flatten().any(is_missing)
+    if command != "produce" {
+        return Vec::new();
+    }
+    let files = arguments.get_many::<PathBuf>("files").into_iter().flatten();
+    files.filter(|file| file.as_os_str() != "-").cloned().collect()
 }
 
 fn help_hint(line: &SplitLine<'_>) -> String {

@@ -7,8 +7,8 @@ const RULES: &str = include_str!("rules.txt");
 /// Result of a rule.
 #[derive(Debug)]
 pub(super) enum Rewritten {
-    /// Words of another command line.
-    Line(Vec<String>),
+    /// Words of the command lines that may be meant.
+    Lines(Vec<Vec<String>>),
     /// Advice for a line that has no single equivalent.
     Advice(&'static str),
 }
@@ -25,7 +25,9 @@ pub(super) fn apply(words: &[String]) -> Option<(&'static str, Rewritten)> {
         let (captures, rest) = find(pattern, words)?;
         let rewritten = match result.strip_prefix('"') {
             Some(advice) => Rewritten::Advice(advice.trim_end_matches('"')),
-            None => Rewritten::Line(fill(result, &captures, rest)),
+            None => Rewritten::Lines(
+                result.split(" || ").map(|line| fill(line, &captures, rest.clone())).collect(),
+            ),
         };
         Some((pattern, rewritten))
     })

@@ -48,7 +48,7 @@ fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     })
 }
 
-fn script_name(word: &str) -> &str {
+pub(super) fn script_name(word: &str) -> &str {
     word.rsplit('/').next().unwrap_or(word).trim_start_matches("kafka-").trim_end_matches(".sh")
 }
 

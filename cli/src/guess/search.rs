@@ -92,7 +92,7 @@ fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String
     let (target, rest) = after.split_first()?;
     let target: Vec<String> = target.splitn(2, '/').map(str::to_owned).collect();
     let noun = match rules::apply(&target[..1]) {
-        Some((_, Rewritten::Line(renamed))) if renamed.len() == 1 => root.find_subcommand(&renamed[0]),
+        Some((_, Rewritten::Lines(lines))) if lines.concat().len() == 1 => root.find_subcommand(&lines[0][0]),
         _ => root.find_subcommand(&target[0]),
     };
     // In `kr use dev` and `kr describe t`, the second word is a name.

@@ -29,6 +29,12 @@ acls --add --allow-principal User:a --operation Read --topic t => acl add --allo
 leader-election --election-type PREFERRED --all-topic-partitions => partition leaders elect --all-topic-partitions --preferred
 reassign-partitions --reassignment-json-file p.json --verify => reassign show p.json
 -b a:1 -C -t t -o -5 -e -c1 => -b a:1 consume t -o -5 -e --limit 1
+kcat -t t => did you mean `kr consume t` or `kr produce t`?
+kcat -t t -o end => consume t -o end --follow
+kcat -P -t t -K: => produce t -K: --partitioner consistent
+kcat -P -t t -K: -X partitioner=murmur2 => produce t -K: -X partitioner=murmur2
+kafka-console-consumer --topic t --group g => consume t --group g --commit --offset end --follow
+kafka-topics --delete --topic a,b => topic delete 'a|b' --regex
 -G g t => consume t --group g --commit
 -Q -t t:0:-1 => offset list t --partition 0 --at -1
 group seek g --to start => group reset g --to start --all-topics

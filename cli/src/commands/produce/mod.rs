@@ -278,8 +278,10 @@ impl ProduceArgs {
 
     fn recipe(&self, topic: Option<Arc<str>>) -> Result<Recipe, CliError> {
         let headers = self.headers.iter().map(|header| {
+            // rpk and Kafka's console producer write KEY:VALUE.
             let (key, value) = header
                 .split_once('=')
+                .or_else(|| header.split_once(':'))
                 .ok_or_else(|| CliError::usage(format!("-H {header} is not KEY=VALUE")))?;
             Ok(Header { key: key.to_owned().into(), value: Some(value.to_owned().into()) })
         });

@@ -24,6 +24,7 @@ fn properties_of_the_producer_take_effect() {
         ("-X parse.key=true -X parse.headers=true -X null.marker=N", "a:1\tk\tN", "a=1|k|NULL|none"),
         ("--producer-property compression.type=gzip --producer-property acks=1", "v", "|NULL|v|gzip"),
         ("-X compression.codec=lz4 -X linger.ms=0 -X batch.size=0 -X buffer.memory=1", "v", "|NULL|v|lz4"),
+        ("-H a:1 -H b:c=2", "v", ",a=1,b:c=2|NULL|v|none"),
         ("-X compression.type=gzip -z zstd", "v", "|NULL|v|zstd"),
         ("--compression-codec snappy --request-required-acks -1 --sync", "v", "|NULL|v|snappy"),
     ] {
