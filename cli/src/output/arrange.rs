@@ -94,6 +94,7 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
         PagePart::Table(table) => {
             let columns: Vec<usize> = names.iter().filter_map(|name| table.column(name)).collect();
             table.select(&columns);
+            table.restore_headings(names);
             !columns.is_empty()
         }
     });
@@ -129,6 +130,7 @@ fn extend(table: &mut Table, names: &[String], fields: &ItemFields) {
         })
         .collect();
     table.select(&columns);
+    table.restore_headings(names);
 }
 
 /// Adds the fields of the items that a list does not show, except nested ones and those that have no value in any item.

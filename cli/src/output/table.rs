@@ -161,7 +161,7 @@ impl Table {
         for heading in headings {
             let current = current_heading(heading);
             head.push(current.to_owned());
-            former.extend(heading.split('|').skip(1).map(|old| (normal(old), normal(current))));
+            former.extend(heading.split('|').skip(1).map(|old| (old.to_owned(), current.to_owned())));
         }
         Self { former, ..Self::of(head) }
     }
@@ -243,16 +243,26 @@ impl Table {
     /// Returns the index of the column with this name, or with this name in an earlier release.
     pub(super) fn column(&self, name: &str) -> Option<usize> {
         let name = normal(name);
-        let renamed = self.former.iter().find(|(former, _)| *former == name);
-        let name = renamed.map_or(&name, |(_, current)| current);
-        self.head.iter().position(|head| normal(head) == *name)
+        let renamed = self.former.iter().find(|(former, _)| normal(former) == name);
+        let name = renamed.map_or(name, |(_, current)| normal(current));
+        self.head.iter().position(|head| normal(head) == name)
+    }
+
+    /// Gives columns their headings of an earlier release, if the user has selected them by those.
+    pub(super) fn restore_headings(&mut self, names: &[String]) {
+        let is_named = |heading: &str| names.iter().any(|name| normal(name) == normal(heading));
+        for (former, current) in &self.former {
+            if is_named(former) && !is_named(current) {
+                self.head.iter_mut().filter(|head| *head == current).for_each(|head| head.clone_from(former));
+            }
+        }
     }
 
     /// Returns each row as a JSON object. The keys are the normalised headings, also those of earlier releases.
     pub(super) fn objects(&self) -> impl Iterator<Item = Map<String, Value>> {
         let current = self.head.iter().map(|head| normal(head)).zip(0..);
         let former =
-            self.former.iter().filter_map(|(former, _)| Some((former.clone(), self.column(former)?)));
+            self.former.iter().filter_map(|(former, _)| Some((normal(former), self.column(former)?)));
         let keys: Vec<(String, usize)> = current.chain(former).collect();
         self.rows.iter().map(move |row| {
             keys.iter().filter_map(|(key, column)| Some((key.clone(), row.get(*column)?.value()))).collect()
