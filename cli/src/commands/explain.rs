@@ -1,7 +1,7 @@
 //! `kr explain`: shows the causes of problems that concern one partition, topic, group or broker, or all causes.
 
 use kr_client::admin::TopicPartition;
-use kr_health::collect::GroupSurvey;
+use kr_collect::GroupSurvey;
 use kr_health::{Cause, Data, Facts, Subject, diagnose};
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::shell::operand;

@@ -5,11 +5,10 @@
 //!                                        └── checks ────► numbered findings, for scripts
 //! ```
 //!
-//! [`partition`], `group`, `quorum` and `transaction` judge single objects. Only [`collect`] does I/O.
+//! [`partition`], `group`, `quorum` and `transaction` judge single objects. The crate does no I/O: `kr-collect` reads the facts.
 
 mod cause;
 pub mod checks;
-pub mod collect;
 mod diagnose;
 mod facts;
 mod group;
@@ -23,9 +22,10 @@ pub use cause::{Cause, CauseKind, Effects, Scope, Subject};
 pub use diagnose::diagnose;
 pub use facts::{Data, Facts, History};
 pub use group::{
-    GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupProblem, GroupSummary, GroupTimes,
-    GroupVerdict, LagSample, NextRecord, Pace, PartitionOwner, PartitionTimes, Since, StuckRebalance,
-    TopicLag, is_rebalancing, needs_third_observation,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupProblem,
+    GroupSummary, GroupTimes, GroupVerdict, LagSample, MARKERS_MAX, NextRecord, Pace, PartitionOwner,
+    PartitionTimes, Since, StuckRebalance, TopicLag, is_rebalancing, needs_third_observation,
+    rarely_committed_within_ms, stays_blocked,
 };
 pub use kr_kafka::finding::Severity;
 pub use partition::{

@@ -29,7 +29,7 @@ impl BlockingTransaction {
     pub const AFTER: Duration = Duration::from_secs(15 * 60);
 
     /// Converts an open transaction. Returns `None` if its coordinator will end it.
-    pub(crate) fn of(open: OpenTransaction, last_stable_offset: i64, held_back: i64) -> Option<Self> {
+    pub fn of(open: OpenTransaction, last_stable_offset: i64, held_back: i64) -> Option<Self> {
         let doubt = match open.verdict {
             TransactionVerdict::Alive => return None,
             TransactionVerdict::Hanging(_) => None,

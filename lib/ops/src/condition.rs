@@ -5,7 +5,6 @@ use std::str::FromStr;
 
 use kr_client::admin::{Listing, Positions, TotalLag};
 use kr_client::{Client, ErrorCode, Route};
-use kr_health::collect;
 use kr_wire::ids::NodeId;
 
 use crate::cluster::unconfirmed;
@@ -129,9 +128,10 @@ impl Condition {
 
     async fn observe(&self, client: &Client) -> Result<(bool, String), OpsError> {
         match self {
-            Self::IsrFull(Some(name)) => Ok(collect::is_isr_full(client, Some(name)).await?),
+            Self::IsrFull(Some(name)) => Ok(kr_collect::is_isr_full(client, Some(name)).await?),
             Self::IsrFull(None) => {
-                self.unless_hidden(client, Listing::Topics, collect::is_isr_full(client, None).await?).await
+                self.unless_hidden(client, Listing::Topics, kr_collect::is_isr_full(client, None).await?)
+                    .await
             }
             Self::Topic { name, exists } => Ok(match (client.find_topic(name).await?, exists) {
                 (None, exists) => (!exists, "it does not exist".to_owned()),
@@ -152,7 +152,7 @@ impl Condition {
                 let count = client.list_reassignments(None).await?.len();
                 Ok((count == 0, format!("{count} reassignments are running")))
             }
-            Self::Quorum => Ok(collect::is_quorum_full(client).await?),
+            Self::Quorum => Ok(kr_collect::is_quorum_full(client).await?),
             Self::Broker { id, in_service } => {
                 let brokers = client.describe_cluster().await?.brokers;
                 if brokers.is_empty() {

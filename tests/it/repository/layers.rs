@@ -9,10 +9,11 @@ use crate::tree;
 /// Top-level folders with crates. Each may use those before it.
 const PARTS: [&str; 6] = ["lib", "devcluster", "migrate", "tui", "cli", "tests"];
 
-/// Deterministic crates, which the simulator runs unchanged.
-const PURE: [&str; 7] = [
+/// Deterministic crates: the diagnosis, and those that the simulator runs unchanged.
+const PURE: [&str; 8] = [
     "lib/wire",
     "lib/kafka",
+    "lib/health",
     "devcluster/log",
     "devcluster/raft",
     "devcluster/metadata",

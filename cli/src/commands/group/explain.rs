@@ -8,7 +8,7 @@ use std::time::Duration;
 use clap::Args;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
-use kr_health::collect::GroupSurvey;
+use kr_collect::GroupSurvey;
 use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};

@@ -10,7 +10,7 @@ use std::time::Duration;
 use kr_client::admin::{Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, collect, diagnose};
+use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::partition::observe::{self, Replicas};
@@ -91,7 +91,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     // A broker that is cut off from the controllers keeps reporting its last ISRs.
     client.catch_up(&[]).await;
     let all = client.list_topics().await?;
-    let added = collect::added_replicas(&client, &all).await;
+    let added = kr_collect::added_replicas(&client, &all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
     let named = match args.selection.is_empty() {
         true => unhealthy_partitions(&all, &added, &silence.brokers, context),

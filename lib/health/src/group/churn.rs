@@ -66,7 +66,7 @@ impl Churn {
     }
 
     /// Returns true if the group has rebalanced within this time.
-    pub(crate) fn has_changed(&self, within_ms: i64, now_ms: i64) -> bool {
+    pub fn has_changed(&self, within_ms: i64, now_ms: i64) -> bool {
         self.changed_ms.is_some_and(|changed_ms| now_ms - changed_ms < within_ms)
     }
 
@@ -76,7 +76,7 @@ impl Churn {
     }
 
     /// Describes the loop, if the group is in one.
-    pub(crate) fn describe_loop(&self, now_ms: i64) -> Option<String> {
+    pub fn describe_loop(&self, now_ms: i64) -> Option<String> {
         if self.repeats >= REPEATS && self.is_recent(now_ms) {
             return Some(format!("at least {} rebalances in a row with the same members", self.repeats));
         }

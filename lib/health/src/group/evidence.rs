@@ -10,7 +10,7 @@ use kr_client::admin::{
 };
 
 /// Highest lag that is checked for consisting only of transaction markers.
-pub(crate) const MARKERS_MAX: i64 = 100;
+pub const MARKERS_MAX: i64 = 100;
 
 /// Observation of a group.
 #[derive(Clone, Debug)]

@@ -1,6 +1,6 @@
 //! Health of groups of all types. `kr group explain` and the screen take the same steps:
 //!
-//! 1. [`crate::collect`] requests members and positions, which become a [`GroupObservation`].
+//! 1. `kr-collect` requests members and positions, which become a [`GroupObservation`].
 //! 2. [`times`] derives from the previous observation since when each of its facts holds.
 //! 3. Two or three observations form the [`GroupEvidence`]. The screen selects them with a [`GroupHistory`].
 //! 4. [`findings`], [`rebalance`], [`progress`] and [`retention`] judge the evidence.
@@ -30,10 +30,11 @@ use serde::{Deserialize, Serialize};
 
 use kr_client::admin::{GroupDescription, GroupMember, GroupType};
 
-pub use evidence::{GroupEvidence, GroupObservation, needs_third_observation};
+pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, needs_third_observation};
 pub use finding::GroupFinding;
 pub use findings::GroupVerdict;
 pub use history::GroupHistory;
+pub use progress::stays_blocked;
 pub use summary::{GroupProblem, GroupSummary, TopicLag};
 pub use times::{GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 
@@ -41,7 +42,7 @@ pub use times::{GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 const COMMIT_INTERVAL_MS: i64 = 5_000;
 
 /// Time after which a group that keeps up has committed a record.
-pub(crate) const COMMITTED_WITHIN_MS: i64 = COMMIT_INTERVAL_MS + 1_000;
+pub const COMMITTED_WITHIN_MS: i64 = COMMIT_INTERVAL_MS + 1_000;
 
 /// Time after which a Kafka Streams application has committed: `commit.interval.ms` is 30 seconds by default.
 const STREAMS_COMMITTED_WITHIN_MS: i64 = 35_000;
@@ -58,7 +59,7 @@ pub fn is_rebalancing(state: &str) -> bool {
 }
 
 /// Returns the time after which a group has committed, if its members belong to a framework that commits rarely.
-pub(crate) fn rarely_committed_within_ms(group: &GroupDescription) -> Option<i64> {
+pub fn rarely_committed_within_ms(group: &GroupDescription) -> Option<i64> {
     let has_client = |part: &str| group.members.iter().any(|member| member.client_id.contains(part));
     if has_client("connector-consumer-") {
         Some(SINK_COMMITTED_WITHIN_MS)

@@ -30,7 +30,7 @@ fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> boo
 }
 
 /// Returns true if the group has waited for the same open transaction in both observations.
-pub(crate) fn stays_blocked(case: &GroupEvidence, partition: &TopicPartition) -> bool {
+pub fn stays_blocked(case: &GroupEvidence, partition: &TopicPartition) -> bool {
     let (first, second) = (&case.first, &case.second);
     let has_stayed = || {
         first.committed(partition) == second.committed(partition)

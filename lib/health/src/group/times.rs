@@ -95,7 +95,7 @@ impl PartitionTimes {
     }
 
     /// Stores the first unread record, whose timestamp replaces the estimate from observations.
-    pub(crate) fn set_next(&mut self, next: NextRecord) {
+    pub fn set_next(&mut self, next: NextRecord) {
         match &next {
             NextRecord::Found(RecordTime { timestamp_ms: Some(at_ms), .. }) => {
                 self.unread = Some(Since { at_ms: *at_ms, is_exact: true });

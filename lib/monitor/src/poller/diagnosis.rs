@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use kr_client::Client;
 use kr_client::admin::{GroupListing, Listing, TopicPartition};
+use kr_collect::{GroupSurvey, NodeRequest, Survey};
 use kr_health::Data;
-use kr_health::collect::{self, GroupSurvey, NodeRequest, Survey};
 use kr_wire::ids::NodeId;
 
 use super::convert::{self, no_answer};
@@ -66,7 +66,7 @@ pub async fn transactions(
             }
         }
     }
-    let found = search(collect::blocking_transactions(client, partitions).await, gap);
+    let found = search(kr_collect::blocking_transactions(client, partitions).await, gap);
     Observation::Transactions(ObservedValue::new(found, system_time(), Source::ListOffsets))
 }
 

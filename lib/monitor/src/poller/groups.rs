@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error};
-use kr_health::collect;
-use kr_health::collect::RecordLookup;
+use kr_collect::RecordLookup;
 use kr_health::{
     GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict, NextRecord,
     PartitionOwner, PartitionTimes, is_rebalancing,
@@ -189,7 +188,7 @@ impl GroupRequest {
     pub(super) async fn send(self, client: &Client) -> Result<GroupPoll, Error> {
         let Self { mut histories, skipped: mut undescribed, silent, hidden, detailed_up_to } = self;
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
-        let groups = collect::group_positions(client, &names, &silent).await?;
+        let groups = kr_collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
         let (mut reports, mut observations) = (Vec::new(), Vec::new());
         for (id, found) in groups {
@@ -208,7 +207,7 @@ impl GroupRequest {
         // Without the timestamps, the time lag is a lower bound.
         let _ = timeout(
             client.patience(RECORDS_WAIT),
-            collect::read_next_records(client, &mut borrowed, RECORDS),
+            kr_collect::read_next_records(client, &mut borrowed, RECORDS),
         )
         .await;
         let judge = |seen: GroupObservation| {
@@ -216,7 +215,7 @@ impl GroupRequest {
             GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }
         };
         let mut cases: Vec<GroupEvidence> = observations.into_iter().map(judge).collect();
-        collect::add_group_facts(client, &mut cases).await;
+        kr_collect::add_group_facts(client, &mut cases).await;
         let summaries = cases.iter().map(|case| Arc::new(case.summary())).collect();
         reports.extend(
             cases.into_iter().filter(|case| Some(case.second.positions.len()) <= detailed_up_to).map(report),

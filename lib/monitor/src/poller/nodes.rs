@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
-use kr_health::collect::NodeRequest;
+use kr_collect::NodeRequest;
 use kr_health::{Facts, ReplicaProgress};
 use kr_wire::ids::NodeId;
 

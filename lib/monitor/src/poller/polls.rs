@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::{Client, Error};
-use kr_health::collect::NodeRequest;
+use kr_collect::NodeRequest;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use super::groups::GroupRequest;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::{Address, Client, Error, Route, Topics};
-use kr_health::collect::probe_broker;
+use kr_collect::probe_broker;
 use kr_health::nodes::Process;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};

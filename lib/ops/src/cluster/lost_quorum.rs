@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::{Client, Error, ErrorClass};
-use kr_health::collect::probe_voters;
+use kr_collect::probe_voters;
 use kr_health::nodes::NodeFacts;
 use kr_health::{Facts, diagnose};
 

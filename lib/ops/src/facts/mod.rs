@@ -11,9 +11,9 @@ use kr_client::admin::{ConfigTarget, Listing, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
+use kr_collect::{GroupSurvey, NodeRequest};
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
-use kr_health::collect::{self, GroupSurvey, NodeRequest};
 use kr_health::nodes::{NodeFacts, Settings};
 use kr_health::{Data, Facts};
 use kr_text::causes::with_causes;
@@ -218,7 +218,7 @@ async fn topic_configs(
     let topics: Vec<_> =
         facts.topics.iter().filter(is_needed).map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
     let keys: Option<&[&str]> = if wanted.all_configs { None } else { Some(&["min.insync.replicas"]) };
-    let (configs, errors) = collect::configs(client, &topics, keys).await;
+    let (configs, errors) = kr_collect::configs(client, &topics, keys).await;
     for (target, error) in errors {
         gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
     }
@@ -237,7 +237,7 @@ async fn transactions(
     let mut partitions = led_by_answering(&facts.topics, |leader| facts.features.contains_key(&leader));
     partitions
         .retain(|partition| wanted.topics.as_ref().is_none_or(|topics| topics.contains(&*partition.topic)));
-    let survey = collect::blocking_transactions(client, partitions).await;
+    let survey = kr_collect::blocking_transactions(client, partitions).await;
     for (target, error) in &survey.unread {
         gaps.add(&[Data::Transactions], Failure::of(target, error));
     }

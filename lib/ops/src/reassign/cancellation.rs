@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
-use kr_health::collect::config_values;
+use kr_collect::config_values;
 
 use crate::error::OpsError;
 

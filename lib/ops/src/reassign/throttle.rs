@@ -13,7 +13,7 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget, list_items};
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, ErrorClass};
-use kr_health::collect::config_values;
+use kr_collect::config_values;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 

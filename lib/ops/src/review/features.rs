@@ -2,7 +2,7 @@
 
 use kr_client::Client;
 use kr_client::admin::{AclOperation, ConfigEdit, ConfigTarget};
-use kr_health::collect::config_values;
+use kr_collect::config_values;
 
 use super::state::MIN_ISR;
 use crate::change::{Change, FeatureLevel};

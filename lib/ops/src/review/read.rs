@@ -12,7 +12,7 @@ use kr_client::admin::{
 use kr_client::cluster_view::Topic;
 use kr_client::connection::{CertificateView, distinguished_name, identity};
 use kr_client::{Client, Error};
-use kr_health::collect::{self, config_values};
+use kr_collect::config_values;
 use kr_health::nodes::Settings;
 use kr_health::{Data, Facts};
 use kr_kafka::acl::VISIBILITY_PROBE;
@@ -141,7 +141,7 @@ pub(super) async fn partitions(
     }
     let configs_of = async |names: Vec<&str>| {
         let targets: Vec<_> = names.into_iter().map(|name| ConfigTarget::Topic(name.to_owned())).collect();
-        collect::configs(client, &targets, keys).await.0
+        kr_collect::configs(client, &targets, keys).await.0
     };
     let (mut topics, mut topic_configs) = (Vec::new(), BTreeMap::new());
     if is_all {
@@ -194,7 +194,7 @@ async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) ->
 
 async fn read_broker_configs(client: &Client, facts: &mut Facts) {
     let brokers: Vec<_> = facts.in_service().map(|broker| ConfigTarget::Broker(broker.id)).collect();
-    let (configs, _) = optional(client, collect::configs(client, &brokers, None)).await;
+    let (configs, _) = optional(client, kr_collect::configs(client, &brokers, None)).await;
     facts.nodes.configs =
         configs.into_iter().filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings))).collect();
 }
@@ -210,7 +210,7 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
         client.nearest_broker().filter(|_| !client.options().controllers && !topics.iter().all(is_complete))
     {
         let (mut configs, _) =
-            optional(client, collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
+            optional(client, kr_collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
         state.defaults = configs.pop_first().unwrap_or_default().1;
     }
 }

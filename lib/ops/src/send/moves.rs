@@ -8,7 +8,6 @@ use kr_client::cluster_view::Partition;
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, Error, ErrorCode};
 use kr_health::Replication;
-use kr_health::collect;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -243,7 +242,7 @@ impl PlanExecution<'_> {
         let mut reported = 0;
         loop {
             let topics = self.client.list_topics().await?;
-            let added = collect::added_replicas(self.client, &topics).await;
+            let added = kr_collect::added_replicas(self.client, &topics).await;
             let sick = topics.iter().flat_map(|topic| {
                 let is_sick =
                     |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();

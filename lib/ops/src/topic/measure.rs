@@ -9,8 +9,8 @@ use std::sync::Arc;
 use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, Route};
+use kr_collect::config_values;
 use kr_health::MinIsr;
-use kr_health::collect::config_values;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use kr_client::admin::{Election, NewTopic};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, ErrorCode, NewRecord, Options, Producer, ProducerOptions};
-use kr_health::collect;
 use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -111,11 +110,11 @@ impl Probe {
     }
 
     async fn missing(&self) -> Result<Option<String>, Error> {
-        if let (false, seen) = collect::is_isr_full(&self.client, Some(TOPIC)).await? {
+        if let (false, seen) = kr_collect::is_isr_full(&self.client, Some(TOPIC)).await? {
             return Ok(Some(seen));
         }
         if self.has_quorum().await?
-            && let (false, seen) = collect::is_quorum_full(&self.client).await?
+            && let (false, seen) = kr_collect::is_quorum_full(&self.client).await?
         {
             return Ok(Some(seen));
         }

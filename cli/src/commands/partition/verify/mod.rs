@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::collect::config_values;
+use kr_collect::config_values;
 use kr_ops::cluster::unconfirmed::{self, UnconfirmedState};
 use kr_ops::topic::measure::{Ends, ReplicaBytes};
 use kr_text::size::human_bytes;

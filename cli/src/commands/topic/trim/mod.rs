@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use kr_client::admin::{ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
-use kr_health::collect::config_values;
+use kr_collect::config_values;
 use kr_ops::change::Trim;
 use kr_ops::topic::measure::{self, Ends};
 use kr_ops::topic::partition_set::PartitionSet;

@@ -8,11 +8,11 @@ use std::time::Duration;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
-use crate::{AddedReplicas, FaultTolerance, Replication};
 use kr_client::Error;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::connection::raw::dial;
 use kr_client::{Client, Route, Topics};
+use kr_health::{AddedReplicas, FaultTolerance, Replication};
 
 /// Maximum time to wait for one node.
 const NODE_WAIT: Duration = Duration::from_secs(3);

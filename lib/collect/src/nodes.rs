@@ -8,16 +8,13 @@ use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget, LogDir, QuorumS
 use kr_client::connection::probe::{self, Step};
 use kr_client::connection::raw::dial;
 use kr_client::{Address, Client, Error, Route, Topics};
+use kr_health::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
+use kr_health::{BrokerState, Data, Facts, FaultTolerance};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_wire::ids::NodeId;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-
-use crate::facts::{Data, Facts};
-use crate::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
-use crate::partition::BrokerState;
-use crate::quorum::FaultTolerance;
 
 /// Maximum time to wait for a node that may be down.
 const NODE_WAIT: Duration = Duration::from_secs(2);

@@ -1,4 +1,5 @@
-//! Requests for the facts that the metadata does not show. This is the only module of the crate that does I/O.
+//! Readers of the facts that [`kr_health`] judges. Each kind of fact has one reader, which commands run once and the poller
+//! runs on a schedule.
 
 mod groups;
 mod nodes;

@@ -6,10 +6,10 @@ use std::time::SystemTime;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 
-use crate::BlockingTransaction;
 use kr_client::Client;
 use kr_client::Error;
 use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_health::BlockingTransaction;
 
 /// Result of a search.
 #[derive(Debug)]

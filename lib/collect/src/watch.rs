@@ -11,7 +11,7 @@ use kr_wire::ids::{NodeId, Offset};
 use tokio::time::{Instant, sleep};
 
 use super::groups::{RecordLookup, add_group_facts, group_positions, offsets, read_next_records};
-use crate::group::{
+use kr_health::{
     COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupProblem, GroupSummary, Since, is_rebalancing,
     needs_third_observation, rarely_committed_within_ms,
 };

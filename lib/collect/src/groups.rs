@@ -3,13 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_health::{GroupEvidence, GroupObservation, MARKERS_MAX, NextRecord, Since, stays_blocked};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::nodes::config_values;
-use crate::group::evidence::MARKERS_MAX;
-use crate::group::progress::stays_blocked;
-use crate::{GroupEvidence, GroupObservation, NextRecord, Since};
 use kr_client::Client;
 use kr_client::Error;
 use kr_client::admin::{
