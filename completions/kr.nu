@@ -10014,6 +10014,9 @@ module completions {
     --color: string@"nu-complete kr context add color" # Color of the context in prompts and in `kr tui`
     --ask-password            # Ask for the SASL password and store it in a file
     --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
+    --ignore-group: string    # Report no problems of these groups; * stands for any text
+    --ignore-topic: string    # Report no problems of these topics; * stands for any text
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
     --use                     # Make it the current context
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -10062,6 +10065,9 @@ module completions {
     --color: string@"nu-complete kr context edit color" # Color of the context in prompts and in `kr tui`
     --ask-password            # Ask for the SASL password and store it in a file
     --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
+    --ignore-group: string    # Report no problems of these groups; * stands for any text
+    --ignore-topic: string    # Report no problems of these topics; * stands for any text
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
     --unset: string           # Remove a property or key, such as sasl.username, protected or color
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas

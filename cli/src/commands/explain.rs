@@ -2,7 +2,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
-use kr_health::{Cause, Data, Facts, Subject, diagnose};
+use kr_health::{Cause, Data, Facts, Subject, causes_of, diagnose};
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::shell::operand;
 use kr_wire::ids::{NodeId, PartitionId};
@@ -65,10 +65,15 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     // A group is not listed while it has no coordinator.
     facts.unread_groups.extend(unknown.map(Into::into));
     let subjects = unknown.map(|name| vec![Subject::Group(name.into())]).or(subjects);
-    let mut causes = diagnose(&facts);
-    causes.retain(|cause| {
-        subjects.as_ref().is_none_or(|subjects| subjects.iter().any(|subject| cause.concerns(subject)))
-    });
+
+    let causes = match &subjects {
+        Some(subjects) => causes_of_all(subjects, facts, context),
+        None => {
+            let ignored = context.config.expectations.apply(&mut facts);
+            ignored.iter().for_each(|ignored| context.note(ignored));
+            diagnose(&facts)
+        }
+    };
     let failures = gaps.failures(&wanted.data);
     if let Some(name) = unknown {
         let message = format!("no partition, topic, group or node \"{name}\" was found");
@@ -85,6 +90,31 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         context.note(&format!("details: `{}`", details(subject)));
     }
     Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
+}
+
+/// Returns the causes that concern the objects of one name. Those of an object that the context ignores are notes.
+fn causes_of_all(subjects: &[Subject], mut facts: Facts, context: &mut Context) -> Vec<Cause> {
+    let mut expectations = (*context.config.expectations).clone();
+    let is_ignored = subjects.iter().all(|subject| expectations.ignores(subject));
+    if is_ignored {
+        context.note("the context ignores it, so its problems are no alarms");
+        expectations.ignored_groups.clear();
+        expectations.ignored_topics.clear();
+    }
+    expectations.apply(&mut facts);
+
+    let all = diagnose(&facts);
+    let own: Vec<Cause> = subjects.iter().flat_map(|subject| causes_of(subject, &facts, &all)).collect();
+
+    // A topic and a group of the same name can share a cause.
+    let mut causes: Vec<Cause> = Vec::new();
+    for cause in own {
+        if !causes.iter().any(|known| known.kind == cause.kind && known.target == cause.target) {
+            causes.push(if is_ignored { cause.noted() } else { cause });
+        }
+    }
+    causes.sort_by_key(|cause| all.iter().position(|known| known.kind == cause.kind));
+    causes
 }
 
 /// Returns all objects with a name. A topic and a group often share one.

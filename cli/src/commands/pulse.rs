@@ -3,6 +3,7 @@
 
 mod metrics;
 mod once;
+mod page;
 mod serve;
 
 use std::sync::Arc;
@@ -16,16 +17,15 @@ use kr_monitor::snapshot::{Source, Time, UnknownReason};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
-use kr_text::list::comma_separated;
-use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
-use crate::rows::cause::{self, CauseRow};
+use crate::rows::cause::CauseRow;
 
 const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
+  kr pulse -o wide
   kr pulse -o prometheus
   kr pulse --listen 9308";
 
@@ -84,6 +84,8 @@ struct Pulse {
     events: Vec<EventLine>,
     /// Reason why the state of the quorum is unavailable.
     quorum_gap: Option<String>,
+    /// Number of groups and topics that the context ignores, as a sentence; null if there are none.
+    ignored: Option<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
 }
@@ -199,6 +201,7 @@ impl Pulse {
                 Some(Err(gap)) => Some(gap.to_string()),
                 _ => None,
             },
+            ignored: state.ignored(),
             margin,
         }
     }
@@ -252,7 +255,7 @@ fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
     Broker {
         id: id.0,
         fenced,
-        silent: !fenced && cluster.is_silent(id),
+        silent: !fenced && (cluster.is_silent(id) || cluster.is_misrouted(id)),
         was_asked: cluster.pulses.contains_key(&id),
         leads: load.leads,
         replicas: load.replicas,
@@ -310,120 +313,4 @@ fn events(cluster: &ClusterState) -> Vec<EventLine> {
         EventLine { time: time(folded.event.when.latest()), text }
     };
     lines.iter().rev().take(LISTED_MAX).map(row).collect()
-}
-
-impl Item for Pulse {
-    const KIND: &'static str = "kr.pulse/v1";
-
-    fn write(items: &[Self], page: &mut Page) {
-        for pulse in items {
-            pulse.write_facts(page);
-            cause::write_first(&pulse.causes, page);
-            if !pulse.unchecked.is_empty() {
-                page.gap();
-            }
-            for gap in &pulse.unchecked {
-                page.line(&format!("not checked: {gap}"));
-            }
-            page.gap();
-            page.table(&pulse.brokers());
-            if !pulse.worst.is_empty() {
-                page.gap();
-                page.table(&pulse.worst());
-            }
-            if !pulse.events.is_empty() {
-                page.gap();
-                for event in &pulse.events {
-                    page.line(&format!("{}  {}", show_rfc3339(&event.time), event.text));
-                }
-            }
-        }
-    }
-
-    fn name(&self) -> String {
-        self.cluster_id.clone().unwrap_or_default()
-    }
-}
-
-impl Pulse {
-    fn write_facts(&self, page: &mut Page) {
-        let dash = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
-        let unknown = match self.min_isr_unknown {
-            0 => String::new(),
-            count => format!(" ({count} unknown)"),
-        };
-        let quorum = match (&self.quorum_gap, &self.margin) {
-            (Some(gap), _) => format!("not known: {gap}"),
-            (None, Some(margin)) if margin.can_fail().is_none() => "NO MAJORITY".to_owned(),
-            (None, Some(margin)) => margin.describe(),
-            // A new leader does not know the state of the other controllers yet.
-            (None, None) => "state of the other controllers not known yet".to_owned(),
-        };
-        let lost = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
-        let lost = comma_separated(lost);
-        let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
-            (true, true) => "none".to_owned(),
-            (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
-            (false, _) if self.alarms.len() > 3 => {
-                format!("{}; and {} more", self.alarms[0], self.alarms.len() - 1)
-            }
-            (false, _) => self.alarms.join("; "),
-        };
-        page.fields([
-            ("Alarms", alarms),
-            ("Active controller", dash(self.controller.map(|id| id.to_string()))),
-            ("Controller epoch", dash(self.controller_epoch.map(|epoch| epoch.to_string()))),
-            (
-                "Quorum",
-                if lost.is_empty() { quorum } else { format!("{quorum}; lagging or not responding: {lost}") },
-            ),
-            ("Partitions", self.partitions.to_string()),
-            ("Under-replicated", self.under_replicated.to_string()),
-            ("Below min ISR", format!("{}{unknown}", self.under_min_isr)),
-            ("Offline", self.offline.to_string()),
-            ("Not on preferred leader", self.not_preferred.to_string()),
-            ("Being reassigned", dash(self.moving.map(|count| count.to_string()))),
-        ]);
-    }
-
-    fn brokers(&self) -> Table {
-        Table::of_items(
-            &self.brokers,
-            &[
-                ("BROKER", |row| Cell::number(row.id)),
-                ("STATE", |row| match (row.fenced, row.silent) {
-                    (true, _) => Cell::text("fenced").styled(TextStyle::Bad),
-                    (false, true) => Cell::text("silent").styled(TextStyle::Bad),
-                    (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
-                    (false, false) => Cell::text("up").styled(TextStyle::Good),
-                }),
-                ("LEADERS|LEADS", |row| Cell::number(row.leads)),
-                ("REPLICAS", |row| Cell::number(row.replicas)),
-                ("OUT OF SYNC|NOT IN ISR", |row| Cell::number(row.lagging)),
-                ("METADATA LAG", |row| Cell::maybe(row.metadata_lag)),
-            ],
-        )
-    }
-
-    fn worst(&self) -> Table {
-        Table::of_items(
-            &self.worst,
-            &[
-                ("TOPIC", |row| Cell::text(&row.topic)),
-                ("PARTITION", |row| Cell::number(row.partition)),
-                ("LEADER", |row| Cell::maybe(row.leader)),
-                ("EPOCH", |row| Cell::maybe(row.epoch)),
-                ("ISR", |row| Cell::text(comma_separated(&row.isr))),
-                ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
-                ("MIN ISR", |row| Cell::maybe(row.min_isr)),
-                ("STATE", |row| {
-                    Cell::text(row.state).styled(if row.state == "under-replicated" {
-                        TextStyle::Warning
-                    } else {
-                        TextStyle::Bad
-                    })
-                }),
-            ],
-        )
-    }
 }

@@ -19,6 +19,9 @@
 //! tui_deletes = false
 //! expect_cluster_id = "Some-22-characters-id"
 //! color = "red"
+//! ignore_groups = ["console-consumer-*"]
+//! ignore_topics = ["tmp.*"]
+//! max_lag = { billing = "5m" }
 //! ```
 //! A file specified by `--config` or `$KR_CONFIG` is the only one that is read. Otherwise, `.kr.toml` of the project
 //! ([`project`]) takes precedence over the user's file, which takes precedence over `/etc/kr/config.toml`. [`store`]
@@ -41,9 +44,11 @@ mod tunnel;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
+use kr_health::Expectations;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::spelling;
@@ -180,6 +185,8 @@ pub struct Config {
     pub context: Option<SourcedValue<ChosenContext>>,
     /// Safety rules of the context.
     pub safety: Safety,
+    /// Expectations of the context for groups and topics.
+    pub expectations: Arc<Expectations>,
     /// Colour in which the context is displayed.
     pub color: Option<Color>,
     /// All available contexts.
@@ -238,6 +245,8 @@ impl Config {
             properties.splice(0..0, layers.properties_of_dev_cluster(&bootstrap.value));
         }
         let safety = entry.as_ref().map(|(_, _, entry)| entry.safety.clone()).unwrap_or_default();
+        let expectations =
+            Arc::new(entry.as_ref().map(|(_, _, entry)| entry.expectations.clone()).unwrap_or_default());
         let color = entry.as_ref().and_then(|(_, _, entry)| entry.color);
         let context = entry.map(|(name, source, entry)| {
             let value_source = ValueSource::Context { name: name.clone(), file: entry.file.clone() };
@@ -252,6 +261,7 @@ impl Config {
             bootstrap,
             context,
             safety,
+            expectations,
             color,
             store,
             warnings,

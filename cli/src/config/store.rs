@@ -6,10 +6,13 @@
 use std::collections::BTreeMap;
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
+use kr_health::Expectations;
 use kr_ops::error::Kind;
+use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::{Safety, secrets};
@@ -30,6 +33,8 @@ pub struct ContextEntry {
     pub properties: BTreeMap<String, String>,
     /// Safety rules.
     pub safety: Safety,
+    /// Expectations of the context for groups and topics.
+    pub expectations: Expectations,
     /// Colour in which the context is displayed.
     pub color: Option<Color>,
     /// File that contains the entry.
@@ -376,6 +381,9 @@ fn entry(item: &Item) -> Result<ContextEntry, String> {
                 let color = item.as_str().and_then(Color::named);
                 entry.color = Some(color.ok_or("`color` must be red, yellow, green, blue, magenta or cyan")?);
             }
+            "ignore_groups" => entry.expectations.ignored_groups = patterns(key, item)?,
+            "ignore_topics" => entry.expectations.ignored_topics = patterns(key, item)?,
+            "max_lag" => entry.expectations.max_lag = max_lag(item)?,
             "protected" => entry.safety.protected = protected(item)?,
             "expect_cluster_id" => {
                 let id = item.as_str().ok_or("`expect_cluster_id` is not a string")?;
@@ -388,6 +396,24 @@ fn entry(item: &Item) -> Result<ContextEntry, String> {
         return Err("`bootstrap_servers` is missing".to_owned());
     }
     Ok(entry)
+}
+
+fn patterns(key: &str, item: &Item) -> Result<Vec<String>, String> {
+    let texts = item
+        .as_array()
+        .and_then(|array| array.iter().map(|value| value.as_str().map(str::to_owned)).collect());
+    texts.ok_or_else(|| format!("`{key}` must be a list of names or patterns, such as [\"test-*\"]"))
+}
+
+fn max_lag(item: &Item) -> Result<BTreeMap<String, Duration>, String> {
+    const EXPECTED: &str =
+        "`max_lag` must have a duration for each pattern of groups, such as { billing = \"5m\" }";
+
+    let limit = |(pattern, item): (&str, &Item)| {
+        let allowed = parse_with_unit(item.as_str().ok_or(EXPECTED)?);
+        Ok((pattern.to_owned(), allowed.map_err(|why| format!("`max_lag` of \"{pattern}\": {why}"))?))
+    };
+    item.as_table_like().ok_or(EXPECTED)?.iter().map(limit).collect()
 }
 
 /// Parses the list of protected operations. Unknown operations are rejected, because a typing error would remove the

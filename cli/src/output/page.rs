@@ -24,6 +24,8 @@ pub struct Page {
     pub(super) is_for_csv: bool,
     /// True if parts of the result are unknown.
     pub(super) is_incomplete: bool,
+    /// True if the user has asked for the usual view, which may leave parts out.
+    pub(super) is_plain: bool,
     /// Rows that CSV and TSV show instead of the items.
     pub(super) csv: Option<CsvRows>,
 }
@@ -57,6 +59,7 @@ impl Page {
             no_headers: false,
             is_for_csv: false,
             is_incomplete: false,
+            is_plain: false,
             csv: None,
         }
     }
@@ -123,6 +126,28 @@ impl Page {
             let values = rows.into_iter().map(serde_json::to_value).collect();
             self.csv = Some(CsvRows { schema: schemas.into_root_schema_for::<T>(), values });
         }
+    }
+
+    /// Returns true if nothing should be left out to save room.
+    pub fn shows_all(&self) -> bool {
+        !self.is_plain
+    }
+
+    /// Adds what `write` writes, unless the page would then exceed a screen of this size. Returns true if it fits.
+    pub fn write_within(&mut self, lines: usize, columns: usize, write: impl FnOnce(&mut Self)) -> bool {
+        let before = self.parts.len();
+        write(self);
+
+        let height = |part: &PagePart| match part {
+            PagePart::Text(text) => text.lines().map(|line| line.width().div_ceil(columns).max(1)).sum(),
+            PagePart::Heading(_) | PagePart::Gap => 1,
+            PagePart::Table(table) => table.lay_out(false, None, true).lines().count(),
+        };
+        let fits = self.parts.iter().map(height).sum::<usize>() <= lines;
+        if !fits {
+            self.parts.truncate(before);
+        }
+        fits
     }
 
     /// Returns the text of the whole page.

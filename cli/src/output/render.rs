@@ -90,14 +90,15 @@ pub(crate) fn named_items(
 
 fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>) -> Result<String, CliError> {
     let is_wide = view.format == Format::Wide;
-    let mut page = Page { is_incomplete: !report.incomplete.is_empty(), ..Page::new(destination.coloured) };
+    let is_plain = view.columns.is_empty() && view.sort.is_none() && !is_wide;
+    let mut page =
+        Page { is_incomplete: !report.incomplete.is_empty(), is_plain, ..Page::new(destination.coloured) };
     if report.items.count() > 0 || report.failures.is_empty() {
         report.items.write(&mut page);
     }
     if report.applied == Some(false) {
         arrange::tables(&mut page).for_each(Table::show_as_dry_run);
     }
-    let is_plain = view.columns.is_empty() && view.sort.is_none() && !is_wide;
     let fields = if is_plain { ItemFields::none() } else { ItemFields::of(report.items)? };
     arrange(&mut page, view, &fields, is_wide)?;
     page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });

@@ -1,6 +1,6 @@
 //! Causes of problems, as `kr doctor`, `kr pulse` and `kr explain` print them.
 
-use kr_health::{Cause, Effects, Severity};
+use kr_health::{Cause, CauseKind, Effects, Severity};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -13,7 +13,8 @@ const ALIKE_MAX: usize = 3;
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Cause")]
 pub struct CauseRow {
-    /// Stable identifier of the kind of cause, such as `broker-down`.
+    /// Stable identifier of the kind of cause. The examples list all; later releases can add more.
+    #[schemars(extend("examples" = CauseKind::ALL.map(CauseKind::name)))]
     pub cause: &'static str,
     /// `error`, `warning`, or `info` if a healthy cluster can show the same.
     pub severity: &'static str,
@@ -45,11 +46,18 @@ impl From<&Cause> for CauseRow {
     }
 }
 
+impl CauseRow {
+    /// Writes the severity and the title.
+    pub fn write_title(&self, page: &mut Page) {
+        page.styled_line(&format!("{}  {}", self.severity.to_uppercase(), self.title), self.style);
+    }
+}
+
 /// Writes a paragraph for each cause.
 pub fn write_all(causes: &[CauseRow], page: &mut Page) {
     for cause in causes {
         page.gap();
-        page.styled_line(&format!("{}  {}", cause.severity.to_uppercase(), cause.title), cause.style);
+        cause.write_title(page);
         let steps = cause.next.iter().map(|step| format!("-> {step}"));
         for line in cause.effects.describe().into_iter().chain(cause.evidence.iter().cloned()).chain(steps) {
             page.line(&format!("  {line}"));

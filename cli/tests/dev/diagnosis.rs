@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{User, text, within, words};
 
 /// Repeats a command until its output has a text, and returns that output.
-fn until_printed(user: &User, line: &str, wanted: &str) -> String {
+pub(super) fn until_printed(user: &User, line: &str, wanted: &str) -> String {
     until(wanted, || {
         let output = user.kr(&words(line));
         text(&output.stdout) + &text(&output.stderr)

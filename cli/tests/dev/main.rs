@@ -15,6 +15,7 @@ mod hints;
 mod interchange;
 mod kafka_scripts;
 mod nodes;
+mod on_call;
 mod partial_rights;
 mod procedures;
 mod produce;

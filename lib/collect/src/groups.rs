@@ -2,8 +2,9 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use kr_health::{GroupEvidence, GroupObservation, MARKERS_MAX, NextRecord, Since, stays_blocked};
+use kr_health::{GroupEvidence, GroupObservation, MARKERS_MAX, NextRecord, Quotas, Since, stays_blocked};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -11,8 +12,8 @@ use super::nodes::config_values;
 use kr_client::Client;
 use kr_client::Error;
 use kr_client::admin::{
-    Bounds, ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position, Positions,
-    TopicPartition,
+    ActiveProducer, Bounds, ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position,
+    Positions, TopicPartition, TransactionFilter,
 };
 use kr_client::cluster_view::Topic;
 
@@ -129,7 +130,8 @@ pub async fn read_next_records(
     }
 }
 
-/// Adds the partitions of the subscribed topics, the reasons for unknown ends, and the producers that block a group.
+/// Adds what explains the observations: the partitions of the subscribed topics, the reasons for unknown ends, the
+/// producers that block a group, retention and quotas.
 pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
     let without_end = |case: &GroupEvidence| -> Vec<TopicPartition> {
         let unknown = case.second.positions.iter().filter(|(_, position)| position.log.end.is_none());
@@ -141,6 +143,7 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
         true => Ok(Topics::new()),
         false => client.describe_topics(&Vec::from_iter(names)).await.map(Topics::from_iter),
     };
+
     let blocked = |case: &GroupEvidence| -> Vec<TopicPartition> {
         let is_held = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
         case.second.positions.keys().filter(is_held).cloned().collect()
@@ -152,8 +155,16 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
         producers.retain(|producer| producer.transaction_start.is_some());
         open.insert(partition, producers);
     }
-    add_retention(client, cases).await;
+
+    let (retention_ms, quotas, transactional_ids) =
+        tokio::join!(retention_ms(client, cases), quotas(client, cases), transactional_ids(client, &open));
     for case in cases {
+        let old_topics = topics_with_old_records(case).into_iter();
+        case.retention_ms =
+            old_topics.filter_map(|topic| Some((topic.clone(), *retention_ms.get(&topic)?))).collect();
+        if may_be_limited(case) {
+            case.quotas.clone_from(&quotas);
+        }
         case.subscribed = subscribed(&case.second);
         case.unreadable = without_end(case)
             .into_iter()
@@ -163,31 +174,56 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), open.get(&partition)?.clone())))
             .collect();
+        if !case.open.is_empty() {
+            case.transactional_ids.clone_from(&transactional_ids);
+        }
     }
 }
 
-/// Adds `retention.ms` of the topics in which records have waited for a while.
-async fn add_retention(client: &Client, cases: &mut [GroupEvidence]) {
-    let with_old_records = |case: &GroupEvidence| -> BTreeSet<String> {
-        let is_old = |since: Since| !case.is_provisional && case.second.at_ms - since.at_ms >= OLD_AFTER_MS;
-        let old = case.second.times.partitions.iter().filter(|(_, times)| times.unread.is_some_and(is_old));
-        old.map(|(partition, _)| partition.topic.to_string()).collect()
-    };
-    let topics: BTreeSet<String> = cases.iter().flat_map(with_old_records).collect();
-    let configs = config_values(
-        client,
-        topics.into_iter().map(ConfigTarget::Topic),
-        &["retention.ms", "cleanup.policy"],
-    )
-    .await;
-    let retention = |topic: String| {
-        let values = configs.get(&topic)?;
+fn topics_with_old_records(case: &GroupEvidence) -> BTreeSet<String> {
+    let is_old = |since: Since| !case.is_provisional && case.second.at_ms - since.at_ms >= OLD_AFTER_MS;
+    let old = case.second.times.partitions.iter().filter(|(_, times)| times.unread.is_some_and(is_old));
+    old.map(|(partition, _)| partition.topic.to_string()).collect()
+}
+
+/// Returns `retention.ms` of the topics in which records have waited for a while, if they delete by age.
+async fn retention_ms(client: &Client, cases: &[GroupEvidence]) -> BTreeMap<String, i64> {
+    let topics: BTreeSet<String> = cases.iter().flat_map(topics_with_old_records).collect();
+    let targets = topics.into_iter().map(ConfigTarget::Topic);
+    let configs = config_values(client, targets, &["retention.ms", "cleanup.policy"]).await;
+
+    let retention = |(topic, values): (String, BTreeMap<String, String>)| {
         let ms = values.get("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)?;
         values.get("cleanup.policy")?.contains("delete").then_some((topic, ms))
     };
-    for case in cases {
-        case.retention_ms = with_old_records(case).into_iter().filter_map(retention).collect();
+    configs.into_iter().filter_map(retention).collect()
+}
+
+fn may_be_limited(case: &GroupEvidence) -> bool {
+    !case.second.group.members.is_empty() && !topics_with_old_records(case).is_empty()
+}
+
+/// Returns the quotas if one may hold a group back, and if this user may read them.
+async fn quotas(client: &Client, cases: &[GroupEvidence]) -> Option<Arc<Quotas>> {
+    if !cases.iter().any(may_be_limited) {
+        return None;
     }
+    client.list_quotas().await.ok().map(Arc::new)
+}
+
+/// Returns the transactional ids of these producers, by producer id. Those that cannot be read are left out.
+async fn transactional_ids(
+    client: &Client,
+    open: &BTreeMap<TopicPartition, Vec<ActiveProducer>>,
+) -> BTreeMap<i64, String> {
+    let producer_ids: Vec<i64> = open.values().flatten().map(|producer| producer.id).collect();
+    if producer_ids.is_empty() {
+        return BTreeMap::new();
+    }
+
+    let filter = TransactionFilter { producer_ids, states: vec!["Ongoing".to_owned()], longer_than_ms: None };
+    let listed = client.list_transactions(&filter).await.unwrap_or_default();
+    listed.transactions.into_iter().map(|listing| (listing.producer_id, listing.id)).collect()
 }
 
 /// Topics by name, or the reason why they cannot be described.

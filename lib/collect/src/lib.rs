@@ -1,14 +1,18 @@
 //! Readers of the facts that [`kr_health`] judges. Each kind of fact has one reader, which commands run once and the poller
 //! runs on a schedule.
 
+mod certificates;
 mod groups;
+mod history;
 mod nodes;
 mod readiness;
 mod transactions;
 mod watch;
 
+pub use certificates::CertificateReader;
 pub use groups::{GroupPositions, RecordLookup, add_group_facts, group_positions, read_next_records};
-pub use nodes::{NodeRequest, config_values, configs, probe_broker, probe_voters};
+pub use history::broker_events;
+pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
 pub use transactions::{Survey, blocking_transactions};
 pub use watch::GroupSurvey;

@@ -16,10 +16,12 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::CertificateReader;
+
 /// Maximum time to wait for a node that may be down.
 const NODE_WAIT: Duration = Duration::from_secs(2);
 /// Configs of brokers that the causes depend on.
-const CAUSE_KEYS: &[&str] = &["offsets.topic.replication.factor", RATES[1]];
+const CAUSE_KEYS: &[&str] = &["offsets.topic.replication.factor", RATES[0], RATES[1]];
 /// Configs in which a node lists the controllers.
 const VOTER_KEYS: &[&str] = &["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
 /// ApiVersions v0 from the client `kr`. A listener answers it before any login; one with TLS sends an alert.
@@ -32,6 +34,12 @@ pub struct NodeRequest {
     pub disks_of: Vec<NodeId>,
     /// Brokers to ask for their configs.
     pub configs_of: Vec<NodeId>,
+    /// Brokers of which to check that they answer at their own address.
+    pub identities_of: Vec<NodeId>,
+    /// Brokers whose certificates to read.
+    pub certificates_of: Vec<NodeId>,
+    /// Certificates from earlier requests.
+    pub certificates: CertificateReader,
     /// True to read all configs, and not only those that causes depend on.
     pub reads_all_configs: bool,
     /// Brokers that are fenced or do not answer.
@@ -59,6 +67,9 @@ impl NodeRequest {
             .filter(|topic| topic.partitions.iter().any(|at| at.isr.len() < at.replicas.len()));
         Self {
             disks_of: answering.clone(),
+            identities_of: answering.clone(),
+            certificates_of: answering.clone(),
+            certificates: CertificateReader::default(),
             configs_of: answering,
             reads_all_configs: false,
             absent: absent.iter().map(|broker| (broker.id, broker.address.clone())).collect(),
@@ -70,40 +81,63 @@ impl NodeRequest {
 
     /// Asks all nodes at once. Also returns the errors, each with the data and the object that it leaves unknown.
     pub async fn send(&self, client: &Client) -> (NodeFacts, Vec<(Data, String, Error)>) {
-        let wait = client.patience(NODE_WAIT);
-        let probes = JoinSet::from_iter(self.absent.iter().cloned().map(|(id, address)| {
-            let client = client.clone();
-            async move { (id, probe_broker(&client, &address, wait).await) }
-        }));
         let brokers: Vec<_> = self.configs_of.iter().copied().map(ConfigTarget::Broker).collect();
-        let (processes, voters, quorums, dirs, (settings, unread)) = tokio::join!(
-            probes.join_all(),
+        let keys = if self.reads_all_configs { None } else { Some(CAUSE_KEYS) };
+        let (processes, voters, quorums, misrouted, dirs, (settings, unread), (certificates, unshown)) = tokio::join!(
+            self.processes(client),
             self.voters(client),
             self.quorum_views(client),
+            misrouted(client, &self.identities_of),
             client.describe_log_dirs(&self.disks_of, Some(&[])),
-            configs(client, &brokers, Some(CAUSE_KEYS).filter(|_| !self.reads_all_configs)),
+            configs(client, &brokers, keys),
+            self.certificates.read(client, &self.certificates_of),
         );
-        let mut errors: Vec<_> =
-            unread.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
+
         let mut facts =
-            NodeFacts { processes: processes.into_iter().collect(), voters, quorums, ..NodeFacts::default() };
+            NodeFacts { processes, voters, quorums, misrouted, certificates, ..NodeFacts::default() };
         facts.configs = settings
             .into_iter()
             .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
             .collect();
+        self.add_throttled_replicas(client, &mut facts).await;
+
+        let mut errors: Vec<_> =
+            unread.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
+        for (broker, error) in unshown {
+            errors.push((Data::Certificates, format!("certificate of broker {broker}"), error));
+        }
         for (broker, dirs) in dirs {
             match dirs {
                 Ok(dirs) => drop(facts.log_dirs.insert(broker, dirs.into_iter().map(disk).collect())),
                 Err(error) => errors.push((Data::LogDirs, format!("directories of broker {broker}"), error)),
             }
         }
-        if facts.configs.values().any(|settings| settings.get(RATES[1]).is_some_and(|rate| rate.is_own)) {
-            let topics = self.lagging_topics.iter().cloned().map(ConfigTarget::Topic);
-            let lists = config_values(client, topics, &[REPLICAS[1]]).await.into_iter();
-            facts.throttled =
-                lists.filter_map(|(topic, mut values)| Some((topic, values.remove(REPLICAS[1])?))).collect();
-        }
         (facts, errors)
+    }
+
+    async fn processes(&self, client: &Client) -> BTreeMap<NodeId, Process> {
+        let wait = client.patience(NODE_WAIT);
+        let probes = self.absent.iter().cloned().map(|(id, address)| {
+            let client = client.clone();
+            async move { (id, probe_broker(&client, &address, wait).await) }
+        });
+        JoinSet::from_iter(probes).join_all().await.into_iter().collect()
+    }
+
+    /// Adds the throttled replicas of the lagging topics, if any broker has a throttle.
+    async fn add_throttled_replicas(&self, client: &Client, facts: &mut NodeFacts) {
+        let has_throttle =
+            |settings: &Settings| RATES.iter().any(|key| settings.get(*key).is_some_and(|rate| rate.is_own));
+        if !facts.configs.values().any(has_throttle) {
+            return;
+        }
+
+        let [of_leaders, of_followers] = REPLICAS;
+        let topics = self.lagging_topics.iter().cloned().map(ConfigTarget::Topic);
+        for (topic, mut values) in config_values(client, topics, &REPLICAS).await {
+            facts.throttled_leaders.extend(values.remove(of_leaders).map(|list| (topic.clone(), list)));
+            facts.throttled.extend(values.remove(of_followers).map(|list| (topic, list)));
+        }
     }
 
     async fn voters(&self, client: &Client) -> Vec<VoterProbe> {
@@ -134,6 +168,18 @@ impl NodeRequest {
         views.sort_by(|one, other| one.address.cmp(&other.address));
         views
     }
+}
+
+/// Returns the brokers at whose address another one answers, with the error.
+pub async fn misrouted(client: &Client, brokers: &[NodeId]) -> BTreeMap<NodeId, String> {
+    let checks = brokers.iter().map(|&id| {
+        let client = client.clone();
+        async move {
+            let checked = timeout(client.patience(NODE_WAIT), client.check_identity(id)).await.ok()?;
+            Some((id, checked.err()?.with_causes()))
+        }
+    });
+    JoinSet::from_iter(checks).join_all().await.into_iter().flatten().collect()
 }
 
 fn disk(dir: LogDir) -> Disk {

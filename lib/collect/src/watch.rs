@@ -24,6 +24,8 @@ const MEMBERS_POLL: Duration = Duration::from_secs(1);
 const POLLED_MAX: usize = 50;
 /// Maximum number of intervals for which a group is watched while its members change.
 const INTERVALS_MAX: usize = 5;
+/// Number of intervals within which consumers that crash are expected back.
+const RESTART_INTERVALS: usize = 4;
 /// Usual time between two observations that are compared.
 const INTERVAL: Duration = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_abs());
 /// Number of groups in one round of requests.
@@ -263,6 +265,22 @@ fn needs_more(case: &GroupEvidence, intervals: usize) -> bool {
         _ if case.stuck_rebalance().is_some() || seen.times.churn.describe_loop(seen.at_ms).is_some() => {
             false
         }
+        _ if intervals < RESTART_INTERVALS && may_be_restarting(case) => true,
         _ => is_unsettled(seen) || intervals == 1 && needs_third_observation(&case.first, seen),
     }
+}
+
+/// Returns true if a group without members and commits is far behind in one partition, but was up to date in another
+/// one a moment ago. Consumers that crash on a record leave this picture between their restarts.
+fn may_be_restarting(case: &GroupEvidence) -> bool {
+    let seen = &case.second;
+    if !seen.group.members.is_empty() || case.has_committed() {
+        return false;
+    }
+
+    let starts = seen.positions.keys().filter_map(|partition| seen.unread_since(partition));
+    let ages_ms: Vec<i64> =
+        starts.filter(|since| since.is_exact).map(|since| seen.at_ms - since.at_ms).collect();
+    ages_ms.iter().any(|age_ms| *age_ms >= GroupProblem::ALARM_AFTER_MS)
+        && ages_ms.iter().any(|age_ms| *age_ms < WRITTEN_WITHIN_MS)
 }

@@ -8,104 +8,9 @@ use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-kr_text::named_enum! {
-    /// Kind of cause. Recordings of the screen store the position of the value, so new ones belong at the end.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-    pub enum CauseKind {
-        /// No broker answers.
-        NoAnswer = "no-answer",
-        /// The login fails, so nothing is known about the cluster.
-        LoginFailed = "login-failed",
-        /// The bootstrap servers follow different quorums.
-        SplitQuorum = "split-quorum",
-        /// The quorum has no leader.
-        QuorumLost = "quorum-lost",
-        /// A broker is out of service, and does not answer.
-        BrokerDown = "broker-down",
-        /// A broker accepts connections, but does not answer.
-        BrokerFrozen = "broker-frozen",
-        /// A broker answers, but sends no heartbeats to the controller.
-        BrokerCutOff = "broker-cut-off",
-        /// A broker is in service, but does not answer this machine.
-        BrokerUnreachable = "broker-unreachable",
-        /// A log directory is offline.
-        DiskFailed = "disk-failed",
-        /// A voter runs with a new directory.
-        ControllerDiskLost = "controller-disk-lost",
-        /// A voter does not follow the leader.
-        ControllerDown = "controller-down",
-        /// `__consumer_offsets` cannot be created.
-        NoOffsetsTopic = "no-offsets-topic",
-        /// Partitions have no leader although their brokers run.
-        NoLeader = "no-leader",
-        /// `min.insync.replicas` exceeds the number of replicas.
-        MinIsrTooHigh = "min-isr-too-high",
-        /// A replication throttle holds followers back.
-        Throttle = "throttle",
-        /// Replication fails between two brokers only.
-        SlowLink = "slow-link",
-        /// Replication fails to or from one broker.
-        SlowBroker = "slow-broker",
-        /// A transaction hangs or may hang.
-        HangingTransaction = "hanging-transaction",
-        /// A log directory is nearly full.
-        DiskFull = "disk-full",
-        /// A recent election may have lost records.
-        UncleanElection = "unclean-election",
-        /// The active controller changes often.
-        UnsteadyController = "unsteady-controller",
-        /// A group rebalances again and again.
-        RebalanceLoop = "rebalance-loop",
-        /// A rebalance makes no progress.
-        StuckRebalance = "stuck-rebalance",
-        /// A committed offset is outside the log.
-        LostRecords = "lost-records",
-        /// Retention is about to delete unread records.
-        ExpiringRecords = "expiring-records",
-        /// A group waits for an open transaction.
-        BlockedGroup = "blocked-group",
-        /// A group has members and unread records, but does not commit.
-        StuckGroup = "stuck-group",
-        /// A group has no members, and its lag grows.
-        StoppedGroup = "stopped-group",
-        /// A group reads more slowly than producers write.
-        SlowGroup = "slow-group",
-    }
-    /// Returns the name in output.
-    pub fn name;
-}
-
-impl CauseKind {
-    /// Returns the ids of the checks that report this cause itself.
-    pub(crate) fn checks(self) -> &'static [&'static str] {
-        match self {
-            Self::SplitQuorum => &["Q08"],
-            Self::QuorumLost => &["Q01"],
-            Self::DiskFailed => &["B03"],
-            Self::ControllerDiskLost => &["Q09"],
-            Self::NoOffsetsTopic => &["S07"],
-            Self::Throttle => &["A02"],
-            Self::HangingTransaction => &["A06", "A07"],
-            Self::DiskFull => &["B04"],
-            Self::RebalanceLoop => &["G04"],
-            Self::StuckRebalance => &["A05"],
-            Self::LostRecords => &["G06"],
-            Self::ExpiringRecords => &["G05"],
-            Self::BlockedGroup => &["G07"],
-            Self::StuckGroup => &["G01"],
-            Self::StoppedGroup => &["G03"],
-            Self::SlowGroup => &["G02"],
-            _ => &[],
-        }
-    }
-
-    /// Returns true if the cause lies in a group, and not in the cluster.
-    pub fn is_of_group(self) -> bool {
-        (Self::RebalanceLoop..=Self::SlowGroup).contains(&self)
-    }
-}
+use crate::kind::{CauseKind, Family};
 
 /// Numbers of the objects that a cause affects. A partition can count in several fields, and for several causes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -212,12 +117,18 @@ impl Cause {
             evidence: Vec::new(),
             effects: Effects::default(),
             next: Vec::new(),
-            scope: Scope { checks: kind.checks().iter().copied().collect(), ..Scope::default() },
+            scope: Scope::default(),
         }
     }
 
     pub(crate) fn error(self) -> Self {
         Self { severity: Severity::Error, ..self }
+    }
+
+    /// Makes the cause a note, which is no alarm.
+    #[must_use]
+    pub fn noted(self) -> Self {
+        Self { severity: Severity::Information, ..self }
     }
 
     pub(crate) fn because(mut self, evidence: impl IntoIterator<Item = String>) -> Self {
@@ -252,15 +163,16 @@ impl Cause {
 
     /// Returns true if the cause affects an object. Without one working quorum, nothing that the cluster reports is reliable.
     pub fn concerns(&self, subject: &Subject) -> bool {
-        self.kind <= CauseKind::QuorumLost
-            || match subject {
-                Subject::Node(id) => self.scope.nodes.contains(id),
-                Subject::Topic(name) => self.scope.partitions.contains_key(name),
-                Subject::Partition(partition) => self.scope.has(partition),
-                Subject::Group(id) => {
-                    self.kind == CauseKind::NoOffsetsTopic || self.scope.groups.contains(id)
-                }
-            }
+        if self.kind.family() == Family::WholeCluster {
+            return true;
+        }
+
+        match subject {
+            Subject::Node(id) => self.scope.nodes.contains(id),
+            Subject::Topic(name) => self.scope.partitions.contains_key(name),
+            Subject::Partition(partition) => self.scope.has(partition),
+            Subject::Group(id) => self.kind == CauseKind::NoOffsetsTopic || self.scope.groups.contains(id),
+        }
     }
 
     /// Returns true if the cluster keeps a group from working, so that its members are not to blame.

@@ -10,10 +10,15 @@ use kr_kafka::throttle_keys::RATES;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::group::GroupSummary;
+use crate::history::History;
 use crate::nodes::{NodeFacts, Settings};
 use crate::partition::{self, BrokerState, MinIsr, PartitionFinding, ReplicaFacts, Replication};
 use crate::quorum::FaultTolerance;
 use crate::transaction::BlockingTransaction;
+
+/// Configs of a broker with the rates of its replication throttles.
+const LEADER_RATE: &str = RATES[0];
+const FOLLOWER_RATE: &str = RATES[1];
 
 /// Kind of data that checks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,6 +31,8 @@ pub enum Data {
     BrokerConfigs,
     /// Log directories.
     LogDirs,
+    /// Certificates of brokers.
+    Certificates,
     /// Features that each broker supports.
     Versions,
     /// State of the metadata quorum.
@@ -79,23 +86,10 @@ pub struct Facts {
     pub unread_groups: Vec<Arc<str>>,
     /// Transactions that hang or may hang.
     pub transactions: Vec<BlockingTransaction>,
-    /// Recent events, which only a collector that follows the cluster knows.
+    /// Recent events, from the metadata log or from polls.
     pub history: History,
     /// Local time of the quorum's response, in milliseconds since 1970.
     pub now_ms: i64,
-}
-
-/// Recent events in a cluster.
-#[derive(Clone, Debug, Default)]
-pub struct History {
-    /// Partitions of the unclean elections of the last hour, newest first.
-    pub unclean_elections: Vec<TopicPartition>,
-    /// Number of controller changes in the last ten minutes.
-    pub controller_changes: usize,
-    /// True if the controller was elected so recently that not every voter can have fetched from it.
-    pub is_controller_new: bool,
-    /// Brokers that are fenced after a controlled shutdown.
-    pub shut_down: BTreeSet<NodeId>,
 }
 
 impl Facts {
@@ -112,19 +106,77 @@ impl Facts {
     }
 
     /// Returns the throttle of a follower in bytes per second, if it is known to have one.
-    pub fn throttle(&self, topic: &str, partition: PartitionId, broker: NodeId) -> Option<u64> {
-        let mut entries = self.nodes.throttled.get(topic)?.split(',').map(str::trim);
+    pub fn follower_throttle(&self, topic: &str, partition: PartitionId, broker: NodeId) -> Option<u64> {
+        self.throttle(self.nodes.throttled.get(topic)?, FOLLOWER_RATE, partition, broker)
+    }
+
+    /// Returns the rate at which a leader sends a partition to followers that are out of sync, if it is known to be limited.
+    pub fn leader_throttle(&self, topic: &str, partition: PartitionId, broker: NodeId) -> Option<u64> {
+        self.throttle(self.nodes.throttled_leaders.get(topic)?, LEADER_RATE, partition, broker)
+    }
+
+    /// Returns the throttle on either side that holds a follower back.
+    pub fn replica_throttle(
+        &self,
+        partition: &TopicPartition,
+        follower: NodeId,
+        leader: Option<NodeId>,
+    ) -> Option<u64> {
+        let of_leader = || self.leader_throttle(&partition.topic, partition.partition, leader?);
+        self.follower_throttle(&partition.topic, partition.partition, follower).or_else(of_leader)
+    }
+
+    fn throttle(
+        &self,
+        replicas: &str,
+        rate_key: &str,
+        partition: PartitionId,
+        broker: NodeId,
+    ) -> Option<u64> {
         let own = format!("{partition}:{broker}");
-        entries.find(|entry| *entry == "*" || *entry == own)?;
+        if !replicas.split(',').map(str::trim).any(|entry| entry == "*" || entry == own) {
+            return None;
+        }
+
+        let rate = self.nodes.configs.get(&broker)?.get(rate_key)?.value.parse().ok()?;
         // Without a throttle, Kafka returns the maximum value.
-        self.nodes
-            .configs
-            .get(&broker)?
-            .get(RATES[1])?
-            .value
-            .parse()
-            .ok()
-            .filter(|rate| *rate < i64::MAX.unsigned_abs())
+        (rate < i64::MAX.unsigned_abs()).then_some(rate)
+    }
+
+    /// Returns the facts about the nodes and these topics, without groups.
+    pub(crate) fn with_topics(&self, topics: Vec<Topic>) -> Self {
+        let has = |name: &TopicPartition| {
+            topics.iter().any(|topic| *topic.name == *name.topic && topic.partition(name.partition).is_some())
+        };
+        let configs =
+            |topic: &Topic| Some((topic.name.clone(), self.topic_configs.get(&topic.name)?.clone()));
+        let mut history = self.history.clone();
+        history.unclean_elections.retain(has);
+
+        Self {
+            unknown: self.unknown.clone(),
+            no_answer: self.no_answer.clone(),
+            brokers: self.brokers.clone(),
+            unreachable: self.unreachable.clone(),
+            features: BTreeMap::new(),
+            nodes: self.nodes.clone(),
+            topic_configs: topics.iter().filter_map(configs).collect(),
+            quorum: self.quorum.clone(),
+            silent_quorum: self.silent_quorum.clone(),
+            under_way: self.under_way.clone(),
+            eligible: self.eligible.clone(),
+            groups: Vec::new(),
+            unread_groups: Vec::new(),
+            transactions: self
+                .transactions
+                .iter()
+                .filter(|found| has(&found.topic_partition))
+                .cloned()
+                .collect(),
+            history,
+            topics,
+            ..*self
+        }
     }
 
     /// Returns a topic config as a number.

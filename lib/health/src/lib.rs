@@ -5,28 +5,38 @@
 //!                                        └── checks ────► numbered findings, for scripts
 //! ```
 //!
-//! [`partition`], `group`, `quorum` and `transaction` judge single objects. The crate does no I/O: `kr-collect` reads the facts.
+//! `problems` has one file for each kind of cause. [`partition`], `group`, `quorum` and `transaction` judge single objects.
+//! The crate does no I/O: `kr-collect` reads the facts.
 
 mod cause;
 pub mod checks;
 mod diagnose;
+mod expectations;
 mod facts;
 mod group;
+mod history;
+mod kind;
+mod links;
 pub mod nodes;
 pub mod partition;
+mod problems;
 mod quorum;
 mod stop;
+mod symptoms;
 mod transaction;
 
-pub use cause::{Cause, CauseKind, Effects, Scope, Subject};
-pub use diagnose::diagnose;
-pub use facts::{Data, Facts, History};
+pub use cause::{Cause, Effects, Scope, Subject};
+pub use diagnose::{causes_of, diagnose};
+pub use expectations::Expectations;
+pub use facts::{Data, Facts};
 pub use group::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupProblem,
-    GroupSummary, GroupTimes, GroupVerdict, LagSample, MARKERS_MAX, NextRecord, Pace, PartitionOwner,
-    PartitionTimes, Since, StuckRebalance, TopicLag, is_rebalancing, needs_third_observation,
-    rarely_committed_within_ms, stays_blocked,
+    COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
+    GroupProblem, GroupSummary, GroupTimes, GroupVerdict, Habits, LagSample, MARKERS_MAX, NextRecord,
+    OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance, TopicLag,
+    is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
 };
+pub use history::{BrokerEvent, BrokerStep, History};
+pub use kind::{CauseKind, Family};
 pub use kr_kafka::finding::Severity;
 pub use partition::{
     AddedReplicas, BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,

@@ -1,6 +1,6 @@
 //! Facts that nodes report about themselves, or that a connection attempt shows.
 //!
-//! Recordings of the screen store these types, so their fields must not change, and new variants belong at the end.
+//! Recordings of the screen store these types, so new fields need `#[serde(skip)]`, and new variants belong at the end.
 
 use std::collections::BTreeMap;
 
@@ -105,6 +105,17 @@ pub struct Disk {
     pub usable_bytes: Option<i64>,
 }
 
+/// Certificate that a broker presents.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Certificate {
+    /// Subject.
+    pub subject: String,
+    /// Start of its validity in milliseconds since 1970.
+    pub from_ms: i64,
+    /// End of its validity.
+    pub until_ms: i64,
+}
+
 /// Value of a config and its origin.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
@@ -132,4 +143,13 @@ pub struct NodeFacts {
     pub configs: BTreeMap<NodeId, Settings>,
     /// Throttled followers of some topics that lack replicas, if a broker has a throttle.
     pub throttled: BTreeMap<String, String>,
+    /// Throttled leaders of the same topics.
+    #[serde(skip)]
+    pub throttled_leaders: BTreeMap<String, String>,
+    /// Brokers at whose address another one answers, with the error.
+    #[serde(skip)]
+    pub misrouted: BTreeMap<NodeId, String>,
+    /// Certificate in the chain of each broker that expires first.
+    #[serde(skip)]
+    pub certificates: BTreeMap<NodeId, Certificate>,
 }

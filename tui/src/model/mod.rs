@@ -247,6 +247,8 @@ pub struct Settings {
     pub color: Option<ContextColor>,
     /// True if changes require a typed name.
     pub is_protected: bool,
+    /// Expectations of the context for groups and topics.
+    pub expectations: Arc<kr_health::Expectations>,
 }
 
 impl From<RecordedSettings> for Settings {
@@ -308,7 +310,8 @@ pub struct Model {
 
 impl Model {
     /// Creates the model of a new session.
-    pub fn new(settings: Settings, theme: Theme, cluster: ClusterState) -> Self {
+    pub fn new(settings: Settings, theme: Theme, mut cluster: ClusterState) -> Self {
+        cluster.unrecorded.expectations = Arc::clone(&settings.expectations);
         let lists: BTreeMap<_, _> =
             Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect();
         Self {

@@ -169,7 +169,10 @@ pub fn show_state(model: &mut Model, shown: PlaybackState) {
         // The user has moved on since the request.
         _ => return,
     }
-    Arc::make_mut(&mut cluster_state).zone = model.live.zone.clone();
+
+    let shown = Arc::make_mut(&mut cluster_state);
+    shown.zone = model.live.zone.clone();
+    shown.unrecorded.expectations = Arc::clone(&model.settings.expectations);
     model.frozen = Some(cluster_state);
     model.is_stale = true;
 }

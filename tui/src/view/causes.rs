@@ -31,9 +31,10 @@ pub fn title(theme: Theme, cause: &Cause) -> Line<'static> {
 /// Returns the line for a cluster without alarms.
 pub fn verdict(model: &Model) -> Line<'static> {
     let (theme, cluster) = (model.theme, model.cluster_state());
+    let ignored = cluster.ignored().map(|ignored| format!("; {ignored}")).unwrap_or_default();
     match overview::doubt(cluster).is_none() && cluster.gaps().is_empty() {
-        true => theme.line(format!("{} no alarms", theme.symbols().bullet), Tone::Good),
-        false => theme.line("no alarms in what could be checked", Tone::Plain),
+        true => theme.line(format!("{} no alarms{ignored}", theme.symbols().bullet), Tone::Good),
+        false => theme.line(format!("no alarms in what could be checked{ignored}"), Tone::Plain),
     }
 }
 
@@ -83,5 +84,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
     all.extend(
         cluster.gaps().iter().flat_map(|gap| wrap(theme.dim(format!("not checked: {gap}")), area.width, 2)),
     );
+    if !causes.is_empty() {
+        all.extend(cluster.ignored().map(|ignored| theme.line(ignored, Tone::Dim)));
+    }
     paragraph(frame, theme, area, all, top);
 }

@@ -270,5 +270,5 @@ fn moment_before_the_start_is_not_outdated() {
 fn suggested_commands_act_on_the_cluster_of_the_screen() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
     robot.model.settings.cli_options = "-c prod".to_owned();
-    robot.press("1 down down down enter").expect("`kr -c prod reassign plan drain 2`");
+    robot.press("A").expect("`kr -c prod wait --for isr-full`");
 }

@@ -10,6 +10,7 @@ use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
 use kr_text::causes::with_causes;
+use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 
 use super::tunnel_advice::{self, Advertised};
@@ -167,12 +168,17 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         }
         rows.push(row);
     }
+
+    let shared_targets = tunnel_advice::shared_targets(&advertised, &options.tunnel);
+    if shared_targets.is_empty() && !reached.is_empty() {
+        add_misrouted(&mut rows, &options).await;
+    }
     if let Some(first) = rows.first_mut() {
         if cluster_ids.len() > 1 {
             let ids = cluster_ids.join(", ");
             first.findings.push(format!("the bootstrap servers belong to different clusters: {ids}"));
         }
-        first.findings.extend(tunnel_advice::shared_targets(&advertised, &options.tunnel));
+        first.findings.extend(shared_targets);
     }
     let advice = advice(&rows, &advertised, &reached, &options, context);
     rows.extend(registry_rows(context).await);
@@ -192,6 +198,24 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("hint: {hint}"));
     }
     Ok(if is_sick { Exit::CONDITION } else { exit })
+}
+
+/// Adds a finding for each address that works, but leads to another broker than the one that advertises it.
+async fn add_misrouted(rows: &mut [Broker], options: &Options) {
+    let working = rows.iter().filter(|row| row.steps.iter().all(|step| step.ok));
+    let brokers: Vec<NodeId> = working.filter_map(|row| row.node.map(NodeId)).collect();
+    if brokers.is_empty() || options.controllers {
+        return;
+    }
+    let Ok(client) = Client::connect(options.clone()).await else { return };
+
+    let mut misrouted = kr_collect::misrouted(&client, &brokers).await;
+    for row in rows {
+        let why = row.node.and_then(|id| misrouted.remove(&NodeId(id)));
+        row.findings.extend(
+            why.map(|why| format!("{why}; check advertised.listeners and what forwards the address")),
+        );
+    }
 }
 
 /// Tests the servers of the schema registry, if there is one.

@@ -10,6 +10,7 @@ use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
+use super::expectations::ExpectationArgs;
 use crate::commands::prelude::*;
 use crate::config::import::{self, SecretDestination, secret_file};
 use crate::config::paths::PathBase;
@@ -25,6 +26,7 @@ Examples:
   kr context add prod -b kafka-1:9092 --proxy-command 'ssh -W %h:%p bastion'
   kr context edit prod --schema-registry-url https://registry:8081 -X basic.auth.user.info=env:REGISTRY_LOGIN
   kr context edit prod --protect topic.delete --max-blast 10 --color red
+  kr context edit prod --ignore-group 'test-*' --max-lag billing=5m
   kr context edit prod";
 
 /// Safety rules of a context.
@@ -67,6 +69,8 @@ pub struct AddArgs {
     name: String,
     #[command(flatten)]
     safety: SafetyArgs,
+    #[command(flatten)]
+    expectations: ExpectationArgs,
     /// Make it the current context
     #[arg(long = "use")]
     select: bool,
@@ -80,6 +84,8 @@ pub struct EditArgs {
     name: String,
     #[command(flatten)]
     safety: SafetyArgs,
+    #[command(flatten)]
+    expectations: ExpectationArgs,
     /// Remove a property or key, such as sasl.username, protected or color
     #[arg(long, value_name = "KEY", value_delimiter = ',')]
     unset: Vec<String>,
@@ -101,6 +107,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     let table = store.table(&args.name)?;
     given.enter(table, password);
     enter_safety(table, &args.safety)?;
+    args.expectations.enter(table);
     if args.select || store.current.is_none() {
         store.set_current(&args.name);
     }
@@ -127,6 +134,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     let before = toml_edit::ser::to_string(&flat(table)).unwrap_or_default();
     given.enter(table, password);
     enter_safety(table, &args.safety)?;
+    args.expectations.enter(table);
     for key in &args.unset {
         let is_property = table.get_mut("properties").and_then(Item::as_table_like_mut);
         let was_property = is_property.and_then(|properties| properties.remove(key)).is_some();

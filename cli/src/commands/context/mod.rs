@@ -4,6 +4,7 @@ mod by_hand;
 mod current;
 mod doctor;
 mod edit;
+mod expectations;
 mod export;
 mod import;
 mod list;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_text::duration::show_duration;
+
 use crate::commands::prelude::*;
 use crate::config::{ContextEntry, secrets};
 
@@ -33,6 +35,12 @@ struct ContextDescription {
     managed_by: Option<String>,
     /// File that defines the context.
     file: String,
+    /// Patterns of the groups whose problems are not reported.
+    ignore_groups: Vec<String>,
+    /// Patterns of the topics whose problems are not reported.
+    ignore_topics: Vec<String>,
+    /// Age that unread records may have, by pattern of groups.
+    max_lag: BTreeMap<String, String>,
 }
 
 impl ContextDescription {
@@ -52,6 +60,14 @@ impl ContextDescription {
             color: entry.color.map(|color| color.name().to_owned()),
             managed_by: entry.managed_by.clone(),
             file: entry.file.display().to_string(),
+            ignore_groups: entry.expectations.ignored_groups.clone(),
+            ignore_topics: entry.expectations.ignored_topics.clone(),
+            max_lag: entry
+                .expectations
+                .max_lag
+                .iter()
+                .map(|(pattern, allowed)| (pattern.clone(), show_duration(*allowed)))
+                .collect(),
         }
     }
 }
@@ -62,7 +78,7 @@ impl Item for ContextDescription {
     fn write(items: &[Self], page: &mut Page) {
         for item in items {
             let dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
-            page.fields([
+            let mut fields = vec![
                 ("Name", item.name.clone()),
                 ("Bootstrap servers", item.bootstrap_servers.join(",")),
                 ("Read-only", if item.read_only { "yes" } else { "no" }.to_owned()),
@@ -74,7 +90,20 @@ impl Item for ContextDescription {
                 ("Color", dash(item.color.clone())),
                 ("Managed by", dash(item.managed_by.clone())),
                 ("File", item.file.clone()),
-            ]);
+            ];
+            let limits: Vec<String> =
+                item.max_lag.iter().map(|(pattern, allowed)| format!("{pattern}={allowed}")).collect();
+            for (label, values) in [
+                ("Ignored groups", &item.ignore_groups),
+                ("Ignored topics", &item.ignore_topics),
+                ("Max lag", &limits),
+            ] {
+                if !values.is_empty() {
+                    fields.push((label, values.join(", ")));
+                }
+            }
+            page.fields(fields);
+
             if !item.properties.is_empty() {
                 page.gap();
                 for (key, value) in &item.properties {

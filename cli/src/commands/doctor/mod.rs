@@ -56,9 +56,12 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         wanted.retain(|check| check.id.starts_with('Q'));
     }
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
-    let Reading { facts, gaps } =
+    let Reading { mut facts, gaps } =
         Reading::of(&client, &Wanted { data, all_configs: true, ..Wanted::default() }).await?;
-    let (findings, (skipped, failures)) = (checks::run(&facts, &wanted), gaps.skipped(&wanted));
+    let ignored = context.config.expectations.apply(&mut facts);
+
+    let findings = checks::run(&facts, &wanted);
+    let (skipped, failures) = gaps.skipped(&wanted);
     let mut causes = diagnose(&facts);
     causes.retain(|cause| args.only.is_empty() || findings.iter().any(|finding| explains(cause, finding)));
     let worst = findings.iter().map(Finding::severity).max();
@@ -71,6 +74,8 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         }
         _ => show(args, report, causes.iter().map(CauseRow::from).collect(), context)?,
     }
+
+    let ignored = ignored.map(|ignored| format!("; {ignored}")).unwrap_or_default();
     let result = match (findings.len(), skipped.len()) {
         (0, 0) => "no problems found".to_owned(),
         (found, 0) => counted(found, "finding"),
@@ -79,7 +84,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     };
     context.note(&format!(
-        "{} over {} and {}: {result}",
+        "{} over {} and {}: {result}{ignored}",
         counted(wanted.len(), "check"),
         counted(facts.brokers.len(), "broker"),
         counted(facts.topics.len(), "topic"),

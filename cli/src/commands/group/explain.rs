@@ -81,6 +81,8 @@ struct Finding {
     evidence: Vec<String>,
     /// Suggested fix.
     advice: Option<String>,
+    /// Explanation in a few words; null without evidence for one.
+    reason: Option<String>,
 }
 
 impl Finding {
@@ -91,6 +93,7 @@ impl Finding {
             what: cause.title.clone(),
             evidence: cause.evidence.clone(),
             advice: cause.next.first().cloned(),
+            reason: None,
         }
     }
 }
@@ -99,11 +102,12 @@ impl From<GroupFinding> for Finding {
     fn from(found: GroupFinding) -> Self {
         let severity = if found.is_problem { Severity::Problem } else { Severity::Note };
         Self {
-            id: found.id,
+            id: found.id.name(),
             severity,
             what: found.what,
             evidence: found.evidence,
-            advice: Some(found.advice.to_owned()),
+            reason: found.reason,
+            advice: Some(found.advice),
         }
     }
 }
@@ -130,6 +134,9 @@ impl Item for Explanation {
                 page.line(&format!("{severity}  {}: {}", finding.id, finding.what));
                 for evidence in &finding.evidence {
                     page.line(&format!("  {evidence}"));
+                }
+                if let (Severity::Problem, Some(reason)) = (finding.severity, &finding.reason) {
+                    page.line(&format!("  so {reason}"));
                 }
                 if let Some(advice) = &finding.advice {
                     page.line(&format!("  -> {advice}"));
@@ -166,7 +173,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut cases: BTreeMap<String, GroupEvidence> =
         cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
-        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes));
+        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes, context));
     }
     for (id, error) in &survey.unread {
         let (failure, group) = (Failure::of(id, error), Subject::Group(id.as_str().into()));
@@ -182,9 +189,16 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     Ok(if exit == Exit::DONE && has_problem { Exit::CONDITION } else { exit })
 }
 
-fn explanation(case: GroupEvidence, causes: &[Cause]) -> Explanation {
-    let findings = case.findings();
+fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
+    let mut findings = case.findings();
     let verdict = case.verdict(&findings).name();
+    if context.config.expectations.adjust(&case.summary(), &mut findings) {
+        context.note(&format!(
+            "the context expects this of group {}, so it is only a note",
+            case.second.group.id
+        ));
+    }
+
     let looked_for_ms = case.second.at_ms - case.oldest().at_ms;
     let second = case.second;
     let mut listed: Vec<Finding> =

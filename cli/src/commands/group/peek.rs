@@ -11,7 +11,7 @@ use kr_records::json as record_json;
 use kr_records::output::Undecoded;
 use kr_records::schemas::{Decoded, Fields, RecordDecoder};
 use kr_text::local_time::show_time;
-use kr_text::shell::{operand, option};
+use kr_text::shell::operand;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 use serde_json::Value;
@@ -157,11 +157,11 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note("hint: values start with a schema id; use --decode to show their fields");
     }
     let exit = context.show(&report)?;
-    if let [NextRecordRow { topic, partition, offset, .. }] =
-        report.items.iter().filter(|row| row.next).collect::<Vec<_>>()[..]
-    {
-        let (at, group) = (option("--topic", &format!("{topic}:{partition}")), operand(&args.group));
-        context.note(&format!("to skip the next record, stop the consumers and run `kr group reset {at} --to offset:{} {group}`", offset + 1));
+    if report.items.iter().any(|row| row.next) {
+        let explain = format!("kr group explain {}", operand(&args.group));
+        context.note(&format!(
+            "to see whether the group fails on a record, and how to skip it, run `{explain}`"
+        ));
     }
     Ok(exit)
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use kr_client::admin::{Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, diagnose};
+use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, causes_of, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::partition::observe::{self, Replicas};
@@ -112,7 +112,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
             context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
         }
-        let causes: Vec<_> = diagnose(&facts).into_iter().map(Arc::new).collect();
+        let causes = diagnose(&facts);
         let began = Instant::now();
         let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
         tokio::time::sleep(args.interval).await;
@@ -170,17 +170,22 @@ fn row(
     [before, now]: [&Replicas; 2],
     between: Duration,
     cluster: &Facts,
-    causes: &[Arc<Cause>],
+    causes: &[Cause],
 ) -> Option<PartitionExplanation> {
     let now = now.get(topic_partition)?;
     let end_before = |broker: i32| {
         let replicas = before.get(topic_partition)?;
         replicas.iter().find(|replica| replica.broker == broker)?.end_offset
     };
+    let leader = now.iter().find(|replica| replica.leader).map(|leader| NodeId(leader.broker));
     let twice = |replica: &ReplicaRow| ReplicaObservations {
         now: replica.clone(),
         end_before: end_before(replica.broker),
-        throttle: cluster.throttle(&topic_partition.topic, topic_partition.partition, NodeId(replica.broker)),
+        throttle: if replica.in_sync {
+            None
+        } else {
+            cluster.replica_throttle(topic_partition, NodeId(replica.broker), leader)
+        },
     };
     let (subject, moving) = (
         Subject::Partition(topic_partition.clone()),
@@ -197,7 +202,7 @@ fn row(
             .and_then(|topic| cluster.min_isr(topic)),
         eligible: cluster.eligible.get(topic_partition).cloned(),
         adding: moving.map(|moving| moving.adding.clone()).unwrap_or_default(),
-        causes: causes.iter().filter(|cause| cause.concerns(&subject)).cloned().collect(),
+        causes: causes_of(&subject, cluster, causes).into_iter().map(Arc::new).collect(),
         is_adding_unknown: cluster.unknown.contains(&Data::Reassignments),
         transactions: cluster
             .transactions

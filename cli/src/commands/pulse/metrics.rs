@@ -1,5 +1,6 @@
 //! Metrics of `kr pulse -o prometheus` and `kr pulse --listen`.
 
+use kr_health::nodes::{Disk, NodeFacts};
 use kr_health::{GroupSummary, TopicLag};
 use kr_monitor::snapshot::UnknownReason;
 use kr_monitor::state::ClusterState;
@@ -47,6 +48,8 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         add_quorum(&mut metrics, pulse);
     }
     add_brokers(&mut metrics, &pulse.brokers, sees_all, is_exact);
+    add_nodes(&mut metrics, &state.node_facts());
+    add_ignored(&mut metrics, state);
     metrics
 }
 
@@ -77,6 +80,23 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
     add(("abandoned", "1 if no member of the running group reads the topic."), &|_, topic| {
         topic.is_abandoned.then_some(1.0)
     });
+    add(
+        ("committed_offsets", "Sum of the committed offsets. Its rate is the speed of the group."),
+        &|_, topic| topic.sums.map(|sums| sums.committed as f64),
+    );
+    add(
+        ("end_offsets", "Sum of the ends of the same partitions. Its rate is the speed of the producers."),
+        &|_, topic| topic.sums.map(|sums| sums.end as f64),
+    );
+    add(("members", "Members of the group."), &|group, _| Some(group.members as f64));
+    let expectations = &state.unrecorded.expectations;
+    add(("ignored", "1 if the context ignores the group or the topic."), &|group, topic| {
+        (expectations.ignores_group(&group.id) || expectations.ignores_topic(&topic.topic)).then_some(1.0)
+    });
+    add(("allowed_seconds", "Age that the context allows for unread records."), &|group, _| {
+        expectations.max_lag_of(&group.id).map(|allowed| allowed.as_secs_f64())
+    });
+
     let oldest = groups.iter().map(|group| group.at_ms).min();
     metrics
         .gauge("age_seconds", "Age of the oldest measurement of a group.")
@@ -127,4 +147,35 @@ fn add_brokers(metrics: &mut Metrics, brokers: &[Broker], sees_all: bool, is_exa
     add("broker_metadata_lag_records", "Metadata records that the broker lacks.", &|broker| {
         broker.metadata_lag
     });
+}
+
+fn add_nodes(metrics: &mut Metrics, nodes: &NodeFacts) {
+    let mut add = |name: &str, help: &'static str, value: fn(&Disk) -> Option<i64>| {
+        let mut gauge = metrics.gauge(name, help);
+        for (id, dirs) in &nodes.log_dirs {
+            dirs.iter().for_each(|dir| gauge.sample(&[("node", id), ("path", &dir.path)], value(dir)));
+        }
+    };
+    add("disk_total_bytes", "Size of the volume of a log directory.", |dir| dir.total_bytes);
+    add("disk_usable_bytes", "Free space of that volume.", |dir| dir.usable_bytes);
+    add("disk_offline", "1 if the log directory has failed.", |dir| Some(i64::from(dir.failure.is_some())));
+
+    let mut expiry = metrics
+        .gauge("certificate_expiry_timestamp_seconds", "Time at which the broker's certificate expires.");
+    for (id, certificate) in &nodes.certificates {
+        expiry.sample(&[("node", id)], Some(certificate.until_ms / 1000));
+    }
+}
+
+fn add_ignored(metrics: &mut Metrics, state: &ClusterState) {
+    let expectations = &state.unrecorded.expectations;
+    let groups = state
+        .groups
+        .iter()
+        .flat_map(|seen| &seen.value.0)
+        .filter(|group| expectations.ignores_group(&group.id));
+    let topics = state.topics.iter().filter(|topic| expectations.ignores_topic(&topic.columns.name));
+
+    metrics.gauge("ignored_groups", "Groups that the context ignores.").sample(&[], Some(groups.count()));
+    metrics.gauge("ignored_topics", "Topics that the context ignores.").sample(&[], Some(topics.count()));
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_collect::NodeRequest;
+use kr_health::Expectations;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::displayed::DisplayedContent;
@@ -32,6 +33,7 @@ const SEARCH_WAIT: Duration = Duration::from_secs(16);
 pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
     options.client.needs.brokers = true;
     let time_limit = options.client.timeout;
+    let expectations = Arc::clone(&context.config.expectations);
     // Tasks end when this set is dropped.
     let mut groups = JoinSet::new();
     let current = async {
@@ -47,7 +49,7 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
         diagnosis::hidden(&client).await;
         Ok::<_, CliError>((client, shape.ok().map(|shape| in_service(&shape.brokers))))
     };
-    let polled = async { Ok(poll_until_complete(options, time_limit).await) };
+    let polled = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
     let ((client, brokers), cluster) = tokio::try_join!(biased; current, polled)?;
     let mut cluster = cluster?;
     if brokers != Some(in_service(cluster.brokers())) {
@@ -86,6 +88,8 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
     let mut nodes = NodeRequest::of(&cluster.facts());
     nodes.disks_of.retain(|id| !silent.contains(id));
     nodes.configs_of.retain(|id| !silent.contains(id));
+    nodes.identities_of.retain(|id| !silent.contains(id));
+    nodes.certificates_of.retain(|id| !silent.contains(id));
     let groups = async {
         if in_service(cluster.brokers()).iter().any(|id| silent.contains(id)) {
             early_groups.shutdown().await;
@@ -107,7 +111,11 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
 }
 
 /// Polls until all data of the first page is available.
-async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Result<ClusterState, CliError> {
+async fn poll_until_complete(
+    options: PollOptions,
+    time_limit: Duration,
+    expectations: Arc<Expectations>,
+) -> Result<ClusterState, CliError> {
     let (sender, mut messages) = mpsc::channel(256);
     let (wants, intents) = mpsc::unbounded_channel();
     // Sending cannot fail, because the poller runs until this function ends.
@@ -115,6 +123,7 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
     let second_try = options.client.lengthened(SECOND_TRY);
     let poller = tokio::spawn(poller::run(options, intents, sender));
     let mut cluster = ClusterState::default();
+    cluster.unrecorded.expectations = expectations;
     let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
     let end = Instant::now() + time_limit;
     let mut grace: Option<Instant> = None;

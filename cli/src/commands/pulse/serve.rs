@@ -60,6 +60,7 @@ pub(super) async fn run(
     context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
     kr_devcluster::release_unused_memory();
     let exporter = Arc::new(Exporter::default());
+    exporter.state().unrecorded.expectations = Arc::clone(&context.config.expectations);
     let (sender, mut updates) = mpsc::channel(256);
     let (commands, received) = mpsc::unbounded_channel();
     // Sending cannot fail, because the receiver exists.

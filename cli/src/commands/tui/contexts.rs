@@ -131,6 +131,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         cli_options: context.hint_target().options().trim_start().to_owned(),
         color: color(config.color, &config.safety),
         is_protected: is_protected(&config.safety),
+        expectations: Arc::clone(&config.expectations),
     };
     let supervisor = dev_name.and_then(|name| crate::dev_clusters::supervisor(context, &name));
     let environment = context.environment.clone();

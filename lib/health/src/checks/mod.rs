@@ -1,24 +1,52 @@
 //! Numbered checks of `kr doctor`. Each one lists the objects with one symptom or one risky setting, for scripts.
 //! [`crate::diagnose`] explains the symptoms.
 
-mod activity;
-pub(crate) mod brokers;
-mod check;
-mod groups;
-mod partitions;
-pub(crate) mod quorum;
-pub(crate) mod settings;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use self::check::{Check, Finding};
 use crate::facts::Facts;
+use crate::problems::{
+    blocked_group, expiring_certificate, expiring_records, failed_disk, full_disk, hanging_transaction,
+    lost_records, rebalance_loop, slow_group, stopped_group, stuck_group, stuck_rebalance,
+};
+pub use crate::symptoms::check::{Check, Finding};
+use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings};
+
+/// Checks that are declared with their problem.
+const OF_PROBLEMS: &[Check] = &[
+    stuck_rebalance::CHECK,
+    hanging_transaction::HANGING,
+    hanging_transaction::DOUBTFUL,
+    failed_disk::CHECK,
+    full_disk::FULL,
+    full_disk::FILLING,
+    expiring_certificate::CHECK,
+    stuck_group::CHECK,
+    slow_group::CHECK,
+    stopped_group::CHECK,
+    rebalance_loop::CHECK,
+    expiring_records::CHECK,
+    lost_records::CHECK,
+    blocked_group::CHECK,
+];
+
+/// First letters of the ids, in the order of the output.
+const CATEGORIES: [char; 6] = ['P', 'B', 'S', 'Q', 'A', 'G'];
 
 /// Returns all checks in the order of the output.
 pub fn checks() -> impl Iterator<Item = &'static Check> {
-    [partitions::CHECKS, brokers::CHECKS, settings::CHECKS, quorum::CHECKS, activity::CHECKS, groups::CHECKS]
-        .into_iter()
-        .flatten()
+    let lists = [
+        partitions::CHECKS,
+        brokers::CHECKS,
+        settings::CHECKS,
+        quorum::CHECKS,
+        activity::CHECKS,
+        groups::CHECKS,
+        OF_PROBLEMS,
+    ];
+    let mut all: Vec<&Check> = lists.into_iter().flatten().collect();
+    all.sort_by_key(|check| (CATEGORIES.iter().position(|letter| check.id.starts_with(*letter)), check.id));
+    all.into_iter()
 }
 
 /// Runs checks, and returns their findings, the most severe first.

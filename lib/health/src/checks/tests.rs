@@ -177,6 +177,11 @@ pub(crate) const CASES: &[Case] = &[
     ("B08", |f| {
         f.features.values_mut().for_each(|features| features[0].supported = Some((7, 27)));
     }),
+    ("B09", |f| {
+        let certificate =
+            Certificate { subject: "CN=broker-1".to_owned(), from_ms: 0, until_ms: NOW + 900_000 };
+        f.nodes.certificates.insert(NodeId(1), certificate);
+    }),
     ("S01", |f| {
         let setting = Setting { value: "true".to_owned(), is_own: true };
         let of_orders = f.topic_configs.get_mut("orders").unwrap();
@@ -232,8 +237,13 @@ pub(crate) const CASES: &[Case] = &[
     ("G06", |f| f.groups.push(group(LostRecords).into())),
     ("G07", |f| f.groups.push(group(BlockedGroup).into())),
     ("G08", |f| {
-        let topic =
-            TopicLag { topic: "old".into(), lag: Default::default(), unread_since: None, is_abandoned: true };
+        let topic = TopicLag {
+            topic: "old".into(),
+            lag: Default::default(),
+            unread_since: None,
+            is_abandoned: true,
+            sums: None,
+        };
         f.groups.push(GroupSummary { topics: vec![topic], problem: None, ..group(StuckGroup) }.into());
     }),
     ("Q08", |f| f.nodes.quorums = vec![view(1, &[1]), view(2, &[2])]),
@@ -256,7 +266,7 @@ pub(crate) fn view(leader: i32, voters: &[i32]) -> QuorumView {
 /// Returns the group `billing` with a problem in `orders-0`.
 pub(crate) fn group(kind: CauseKind) -> GroupSummary {
     let stalled = vec![TopicPartition::new("orders", PartitionId(0))];
-    let problem = Some(GroupProblem { kind, is_alarm: true, evidence: Vec::new(), stalled });
+    let problem = Some(GroupProblem { stalled, ..GroupProblem::new(kind, true, Vec::new()) });
     GroupSummary {
         id: "billing".into(),
         at_ms: NOW,

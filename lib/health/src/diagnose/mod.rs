@@ -1,39 +1,100 @@
-//! Derives causes from facts, with one file for each family of causes. Pure.
+//! Derives causes from facts, with the rules in [`crate::problems`]. Pure.
 //!
-//! The families run from the quorum down to the groups. A symptom that an earlier cause explains counts as its effect.
+//! The rules run from the quorum down to the groups. A symptom that an earlier cause explains counts as its effect.
 
+mod group_findings;
+mod group_summary;
 mod groups;
-mod nodes;
-mod quorum;
 mod replicas;
+mod subject;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
-use crate::cause::{Cause, CauseKind};
+use kr_wire::ids::NodeId;
+
+pub use self::subject::causes_of;
+use crate::cause::Cause;
 use crate::facts::Facts;
+use crate::kind::{CauseKind, Family};
+use crate::partition::BrokerState;
+use crate::problems::{
+    absent_broker, expiring_certificate, failed_disk, flapping_broker, full_disk, hanging_transaction,
+    lost_quorum, lost_voter, no_answer, no_offsets_topic, split_quorum, unclean_election,
+    unsteady_controller,
+};
 
 /// Returns the causes of a cluster's problems, the most urgent first.
 pub fn diagnose(facts: &Facts) -> Vec<Cause> {
-    if let Some(why) = &facts.no_answer {
-        let (kind, title) = if facts.is_login_failed {
-            (CauseKind::LoginFailed, "cannot log in")
-        } else {
-            (CauseKind::NoAnswer, "no broker answers")
-        };
-        let cause = Cause::new(kind, "cluster", title).error();
-        return vec![cause.because([why.clone()]).then("test the connection: `kr context doctor`")];
+    let mut causes = run_rules(facts);
+    for cause in &mut causes {
+        cause.scope.checks.extend(cause.kind.problem().checks);
     }
-    let mut causes = Vec::new();
-    quorum::add_outages(facts, &mut causes);
-    nodes::add(facts, &mut causes);
-    quorum::add_voters(facts, &mut causes);
-    replicas::add(facts, &mut causes);
-    groups::add(facts, &mut causes);
-    // Past elections come after what is wrong now, which often has caused them.
-    let is_past =
-        |cause: &Cause| matches!(cause.kind, CauseKind::UncleanElection | CauseKind::UnsteadyController);
-    causes.sort_by_key(|cause| (!cause.is_alarm(), is_past(cause), Reverse(cause.severity), cause.kind));
+    causes.sort_by_key(urgency);
     causes
+}
+
+fn run_rules(facts: &Facts) -> Vec<Cause> {
+    if let Some(cause) = no_answer::find(facts) {
+        return vec![cause];
+    }
+
+    let mut causes = Vec::new();
+    causes.extend(split_quorum::find(facts));
+    causes.extend(lost_quorum::find(facts));
+    add_brokers(facts, &mut causes);
+    lost_voter::add(facts, &mut causes);
+
+    replicas::add(facts, &mut causes);
+    for cause in &mut causes {
+        absent_broker::advise(facts, cause);
+    }
+
+    no_offsets_topic::add(facts, &mut causes);
+    causes.extend(hanging_transaction::find(facts));
+    groups::add(facts, &mut causes);
+
+    causes.extend(flapping_broker::find(facts));
+    causes.extend(expiring_certificate::find(facts));
+    causes.extend(unclean_election::find(facts));
+    causes.extend(unsteady_controller::find(facts));
+    causes
+}
+
+/// Returns the key by which causes are sorted.
+fn urgency(cause: &Cause) -> impl Ord + use<> {
+    let is_note = !cause.is_alarm();
+    // A group without members can be a service whose consumers have all died.
+    let is_minor_note = is_note && cause.kind != CauseKind::StoppedGroup;
+    // Past elections come after what is wrong now, which often has caused them.
+    let is_past = cause.kind.family() == Family::Past;
+    (is_note, is_minor_note, is_past, Reverse(cause.severity), cause.kind.problem().rank)
+}
+
+/// Adds a cause for each broker that is out of service, and for each with a failed or full disk.
+fn add_brokers(facts: &Facts, causes: &mut Vec<Cause>) {
+    // A fenced broker without replicas or a vote may have been taken out of service.
+    let mut needed: BTreeSet<NodeId> = facts.in_service().map(|broker| broker.id).collect();
+    let mut with_offline_replicas = BTreeSet::new();
+    for (_, partition) in facts.partitions() {
+        needed.extend(&partition.replicas);
+        with_offline_replicas.extend(partition.offline.iter().copied());
+    }
+    let voters = facts.quorum.iter().flat_map(|quorum| &quorum.voters).map(|voter| voter.id);
+    needed.extend(voters.filter(|id| facts.brokers.iter().any(|broker| broker.id == *id)));
+
+    for id in needed {
+        let of_quorum = causes.iter_mut().find(|cause| cause.scope.nodes.contains(&id));
+        match (facts.broker_state(id), of_quorum) {
+            (BrokerState::Unknown, _) => {}
+            (BrokerState::Up, _) => {
+                causes.extend(failed_disk::find(facts, id, with_offline_replicas.contains(&id)));
+                causes.extend(full_disk::find(facts, id));
+            }
+            (_, Some(of_quorum)) => of_quorum.scope.checks.extend(absent_broker::EFFECTS),
+            (state, None) => causes.push(absent_broker::find(facts, id, state)),
+        }
+    }
 }

@@ -1,16 +1,22 @@
 //! Observations of a group, and the data that is requested in addition to them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_wire::ids::Offset;
 
-use super::{GroupTimes, LagSample, NextRecord, Since, is_rebalancing};
+use super::{GroupTimes, Habits, LagSample, NextRecord, Pace, Since, is_rebalancing};
 use kr_client::admin::{
-    ActiveProducer, GroupDescription, GroupMember, LogRange, Position, Positions, TopicPartition, TotalLag,
+    ActiveProducer, GroupDescription, GroupMember, GroupType, LogRange, Position, Positions, TopicPartition,
+    TotalLag,
 };
 
 /// Highest lag that is checked for consisting only of transaction markers.
 pub const MARKERS_MAX: i64 = 100;
+
+/// All quotas of a cluster.
+pub type Quotas = BTreeMap<QuotaEntity, QuotaValues>;
 
 /// Observation of a group.
 #[derive(Clone, Debug)]
@@ -55,6 +61,11 @@ impl GroupObservation {
     /// Returns the time at which the oldest unread record of a partition was written.
     pub fn unread_since(&self, partition: &TopicPartition) -> Option<Since> {
         self.times.partitions.get(partition)?.unread
+    }
+
+    /// Returns the time for which the oldest unread record of a partition has waited at least.
+    pub fn unread_age_ms(&self, partition: &TopicPartition) -> Option<i64> {
+        Some(self.at_ms - self.unread_since(partition)?.at_ms)
     }
 
     /// Returns the lag and the end of a partition, if both are known.
@@ -109,8 +120,12 @@ pub struct GroupEvidence {
     pub hidden: Option<String>,
     /// `retention.ms` of the topics with old unread records, if they delete by age.
     pub retention_ms: BTreeMap<String, i64>,
-    /// Time for which records waited before the group last committed or started by itself; 0 if unknown.
-    pub usual_wait_ms: i64,
+    /// Transactional ids of the producers with open transactions, by producer id.
+    pub transactional_ids: BTreeMap<i64, String>,
+    /// Quotas of the cluster. They are read only for a group with members and old unread records.
+    pub quotas: Option<Arc<Quotas>>,
+    /// Behaviour in earlier observations.
+    pub habits: Habits,
     /// True if the group has not been observed long enough for the findings that need a comparison.
     pub is_provisional: bool,
 }
@@ -127,7 +142,9 @@ impl GroupEvidence {
             unreadable: BTreeMap::new(),
             hidden: None,
             retention_ms: BTreeMap::new(),
-            usual_wait_ms: 0,
+            transactional_ids: BTreeMap::new(),
+            quotas: None,
+            habits: Habits::default(),
             is_provisional: false,
         }
     }
@@ -157,7 +174,7 @@ impl GroupEvidence {
     }
 
     /// Returns the topics in which a running group has committed offsets, but that no member reads.
-    pub(super) fn abandoned_topics(&self) -> BTreeSet<&str> {
+    pub(crate) fn abandoned_topics(&self) -> BTreeSet<&str> {
         let (seen, members) = (&self.second, &self.second.group.members);
         if !seen.is_settled()
             || members.is_empty()
@@ -172,6 +189,45 @@ impl GroupEvidence {
             topics.remove(read);
         }
         topics
+    }
+
+    /// Returns the partitions, except for those of abandoned topics.
+    pub(crate) fn read_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        let abandoned = self.abandoned_topics();
+        self.second.positions.keys().filter(move |partition| !abandoned.contains(&*partition.topic))
+    }
+
+    /// Returns the id of the group as an argument of a command.
+    pub(crate) fn operand(&self) -> String {
+        kr_text::shell::operand(&self.second.group.id)
+    }
+
+    /// Returns the lag of a partition in each observation.
+    pub(crate) fn samples(&self, partition: &TopicPartition) -> Vec<LagSample> {
+        self.observations().filter_map(|seen| seen.sample(partition)).collect()
+    }
+
+    pub(crate) fn pace(&self, partition: &TopicPartition) -> Option<Pace> {
+        Pace::of(&self.samples(partition))
+    }
+
+    /// Returns true if a classic group was rebalancing, which stops its healthy members as well.
+    pub(crate) fn was_paused(&self) -> bool {
+        self.observations()
+            .any(|seen| seen.group.group_type == GroupType::Classic && is_rebalancing(&seen.group.state))
+    }
+
+    /// Returns true if a committed offset changed between the observations.
+    pub fn has_committed(&self) -> bool {
+        self.second.positions.keys().any(|partition| self.has_moved(partition))
+    }
+
+    /// Returns true if there is a sign that an application still uses the group.
+    pub(crate) fn is_in_use(&self) -> bool {
+        self.habits.is_service
+            || self.observations().any(|seen| !seen.group.members.is_empty())
+            || self.second.times.churn.is_recent(self.second.at_ms)
+            || self.has_committed()
     }
 
     /// Returns true if the committed offset of a partition changed.

@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 
 use super::packed::{PackedList, PackedObservation};
 use super::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupTimes, PartitionTimes, is_rebalancing,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupTimes, Habits, PartitionTimes, is_rebalancing,
     needs_third_observation, rarely_committed_within_ms,
 };
 
@@ -19,6 +19,12 @@ const GAP_MS: i64 = 600_000;
 /// Longest time between two commits that counts as a setting of the members, and not as a stall. Kafka
 /// Connect commits once a minute.
 const COMMIT_WAIT_MAX_MS: i64 = 75_000;
+
+/// Time for which a group must have had members to count as a service.
+const SERVICE_AFTER_MS: i64 = 15_000;
+
+/// Start of the ids that Kafka's console consumer makes up. People stop it when they have seen enough.
+const CONSOLE_CONSUMER: &str = "console-consumer-";
 
 /// Number of earlier observations to keep. The newest may be too recent for a comparison, which needs two.
 const CHECKPOINTS: usize = 3;
@@ -36,6 +42,10 @@ pub struct GroupHistory {
     commit_wait_ms: i64,
     /// Length of the last period without members, until the group has run for as long again.
     pause_ms: i64,
+    /// Time for which the group has had members in its current run.
+    run_ms: i64,
+    commits_seen: u32,
+    is_service: bool,
 }
 
 impl GroupHistory {
@@ -100,17 +110,30 @@ impl GroupHistory {
         }
         let pause_ms = if packed.group.members.is_empty() { self.pause_ms } else { 0 };
         self.latest = Some(packed);
-        GroupEvidence { usual_wait_ms: self.commit_wait_ms.max(pause_ms), ..evidence }
+        let usual_wait_ms = self.commit_wait_ms.max(pause_ms);
+        let habits = Habits { usual_wait_ms, commits_seen: self.commits_seen, is_service: self.is_service };
+        GroupEvidence { habits, ..evidence }
     }
 
     fn learn_waits(&mut self, previous: &GroupObservation, now: &GroupObservation) {
-        self.commit_wait_ms = commit_wait_ms(previous, now).unwrap_or(self.commit_wait_ms);
-        let lasted_ms = now.at_ms - previous.times.state.at_ms;
-        match (previous.group.members.is_empty(), now.group.members.is_empty()) {
-            (true, false) => self.pause_ms = lasted_ms,
-            (false, false) if lasted_ms > self.pause_ms => self.pause_ms = 0,
-            _ => {}
+        if let Some(wait_ms) = commit_wait_ms(previous, now) {
+            self.commit_wait_ms = wait_ms;
+            self.commits_seen = self.commits_seen.saturating_add(1);
         }
+        if now.group.members.is_empty() {
+            self.run_ms = 0;
+            return;
+        }
+
+        if previous.group.members.is_empty() {
+            self.pause_ms = pause_ms(previous, now);
+        } else {
+            self.run_ms += now.at_ms - previous.at_ms;
+        }
+        if self.run_ms > self.pause_ms {
+            self.pause_ms = 0;
+        }
+        self.is_service |= self.run_ms >= SERVICE_AFTER_MS && !now.group.id.starts_with(CONSOLE_CONSUMER);
     }
 
     /// Returns the time between two compared observations, in which healthy members commit at least once.
@@ -122,16 +145,42 @@ impl GroupHistory {
     }
 }
 
+/// Returns the length of the period without members that ends with `now`. If it began before the first observation, the
+/// oldest unread record shows when.
+fn pause_ms(previous: &GroupObservation, now: &GroupObservation) -> i64 {
+    let start = previous.times.state;
+    let seen_ms = now.at_ms - start.at_ms;
+    if start.is_exact {
+        return seen_ms;
+    }
+    previous
+        .positions
+        .keys()
+        .filter_map(|partition| previous.unread_age_ms(partition))
+        .fold(seen_ms, i64::max)
+}
+
 /// Returns the longest time for which records waited for a commit between two observations, or `None` without one.
 fn commit_wait_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64> {
+    // Between distant observations, the commit may have come right after the first one.
+    let committed_ms = now.at_ms.min(previous.at_ms + COMMITTED_WITHIN_MS);
+
     // A member that commits in one partition after another does not commit rarely.
     let mut last_commits: BTreeMap<Option<&str>, i64> = BTreeMap::new();
     for times in previous.times.partitions.values() {
-        let last_ms = last_commits.entry(owner(times)).or_insert(times.committed.at_ms);
-        *last_ms = times.committed.at_ms.max(*last_ms);
+        // A commit that was not observed may be much older than the first observation.
+        let commit = times.committed;
+        let at_ms = if commit.is_exact {
+            commit.at_ms
+        } else {
+            commit.at_ms.min(committed_ms - Habits::RAREST_COMMITS_MS)
+        };
+        last_commits
+            .entry(owner(times))
+            .and_modify(|last_ms| *last_ms = at_ms.max(*last_ms))
+            .or_insert(at_ms);
     }
-    // Between distant observations, the commit may have come right after the first one.
-    let committed_ms = now.at_ms.min(previous.at_ms + COMMITTED_WITHIN_MS);
+
     let waits = previous.times.partitions.iter().filter_map(|(partition, times)| {
         let since =
             times.unread.map_or(previous.at_ms, |unread| unread.at_ms.max(last_commits[&owner(times)]));

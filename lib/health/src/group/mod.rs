@@ -3,24 +3,25 @@
 //! 1. `kr-collect` requests members and positions, which become a [`GroupObservation`].
 //! 2. [`times`] derives from the previous observation since when each of its facts holds.
 //! 3. Two or three observations form the [`GroupEvidence`]. The screen selects them with a [`GroupHistory`].
-//! 4. [`findings`], [`rebalance`], [`progress`] and [`retention`] judge the evidence.
+//! 4. [`GroupEvidence::findings`] judges the evidence, mostly with the rules in [`crate::problems`].
 //! 5. The [`GroupSummary`] becomes one of the facts about the cluster.
 //!
 //! This file has the two rules that other commands use alone: stuck rebalances, and lag that commits cannot explain.
 
 mod churn;
-pub(crate) mod evidence;
-mod finding;
-mod findings;
+mod evidence;
+pub(crate) mod finding;
+mod habits;
 mod history;
 mod packed;
 pub(crate) mod progress;
-mod rebalance;
-mod retention;
+pub(crate) mod quota;
+pub(crate) mod rebalance;
 #[cfg(test)]
-mod scenarios;
+pub(crate) mod scenarios;
 mod summary;
 mod times;
+mod verdict;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,13 +31,14 @@ use serde::{Deserialize, Serialize};
 
 use kr_client::admin::{GroupDescription, GroupMember, GroupType};
 
-pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, needs_third_observation};
-pub use finding::GroupFinding;
-pub use findings::GroupVerdict;
+pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, Quotas, needs_third_observation};
+pub use finding::{FindingId, GroupFinding};
+pub use habits::Habits;
 pub use history::GroupHistory;
 pub use progress::stays_blocked;
-pub use summary::{GroupProblem, GroupSummary, TopicLag};
+pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
 pub use times::{GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
+pub use verdict::GroupVerdict;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
 const COMMIT_INTERVAL_MS: i64 = 5_000;

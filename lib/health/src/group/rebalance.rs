@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::finding::{GroupFinding, problem, truncate_evidence};
+use super::finding::{FindingId, GroupFinding, problem, truncate_evidence};
 use super::{GroupEvidence, GroupObservation, PartitionTimes, Since, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 
@@ -106,18 +106,8 @@ fn list<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> String 
     truncate_evidence(partitions.into_iter().map(TopicPartition::to_string).collect()).join(", ")
 }
 
-/// Finds rebalances that finish and begin again.
-pub(super) fn rebalance_loop(case: &GroupEvidence) -> Option<GroupFinding> {
-    problem(
-        "rebalance-loop",
-        "the group is in a rebalance loop",
-        case.second.times.churn.describe_loop(case.second.at_ms).into_iter().collect(),
-        "look in the logs of the clients for crashes, and for polls that exceed max.poll.interval.ms",
-    )
-}
-
 /// Finds a rebalance that is in progress, or that happened between the observations.
-pub(super) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
+pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
     let (first, second) = (&case.first.group, &case.second.group);
     let since = case.second.times.state;
     let state = format!("state {} for {}", second.state, since.describe(case.second.at_ms));
@@ -146,11 +136,11 @@ pub(super) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
         }
     };
     let blockers = if stuck.is_some() { blockers(&case.second) } else { Vec::new() };
-    Some(problem("rebalancing", what, evidence, advice)?.blaming(blockers))
+    Some(problem(FindingId::Rebalancing, what, evidence, advice)?.blaming(blockers))
 }
 
 /// Finds members that joined or left.
-pub(super) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
+pub(crate) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
     let only_in = |one: &GroupObservation, other: &GroupObservation, verb: &str| -> Vec<String> {
         let known = other.member_ids();
         let members = one.group.members.iter().filter(|member| !known.contains(member.id.as_str()));
@@ -158,7 +148,7 @@ pub(super) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
     };
     let (first, second) = (&case.first, &case.second);
     problem(
-        "members-changed",
+        FindingId::MembersChanged,
         "members joined or left",
         [only_in(first, second, "left"), only_in(second, first, "joined")].concat(),
         "if this repeats, check the logs of these clients for restarts, lost sessions or slow polls",
@@ -166,7 +156,7 @@ pub(super) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
 }
 
 /// Finds members that stay behind the epoch of the group.
-pub(super) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
+pub(crate) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
     let (first, second) = (&case.first.group, &case.second.group);
     let was_behind: BTreeMap<&str, Option<i32>> = first
         .members
@@ -192,7 +182,7 @@ pub(super) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
         _ => "a member that does not poll keeps its partitions until the rebalance timeout",
     };
     Some(
-        problem("reconciling", "members have not adopted their new assignment", evidence, advice)?
+        problem(FindingId::Reconciling, "members have not adopted their new assignment", evidence, advice)?
             .blaming(late),
     )
 }

@@ -1,20 +1,19 @@
-//! Tests of the findings with artificial observations.
+//! Artificial observations for the tests of all rules, and the tests in which several rules meet.
 
 use std::collections::BTreeMap;
 
+use kr_kafka::quota::QuotaEntity;
 use kr_wire::ids::{Offset, PartitionId};
 
 use super::*;
 use crate::CauseKind;
-use kr_client::admin::{
-    ActiveProducer, CommittedOffset, GroupType, LogRange, Position, RecordTime, TopicPartition,
-};
+use kr_client::admin::{CommittedOffset, GroupType, LogRange, Position, RecordTime, TopicPartition};
 
-fn topic_partition(partition: i32) -> TopicPartition {
+pub(crate) fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
 }
 
-fn member(id: &str, partitions: &[i32]) -> GroupMember {
+pub(crate) fn member(id: &str, partitions: &[i32]) -> GroupMember {
     GroupMember {
         id: id.to_owned(),
         instance_id: None,
@@ -32,7 +31,13 @@ fn member(id: &str, partitions: &[i32]) -> GroupMember {
 }
 
 /// Returns a stable group with one member that reads a single partition, with its committed offset and log bounds.
-fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end: i64) -> GroupObservation {
+pub(crate) fn observation(
+    at_ms: i64,
+    committed: Option<i64>,
+    start: i64,
+    stable: i64,
+    end: i64,
+) -> GroupObservation {
     let offset = |offset| CommittedOffset {
         offset: Offset(offset),
         leader_epoch: None,
@@ -60,21 +65,33 @@ fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end:
     }
 }
 
-fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
+pub(crate) fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
     let subscribed = BTreeMap::from([("t".to_owned(), vec![topic_partition(0)])]);
     GroupEvidence { subscribed, ..GroupEvidence::of(first, second) }
 }
 
 /// Returns the state and the findings. Problems are marked with `!`.
-fn diagnosis(case: &GroupEvidence) -> (&'static str, Vec<String>) {
+pub(crate) fn diagnosis(case: &GroupEvidence) -> (&'static str, Vec<String>) {
     let found = case.findings();
-    let name =
-        |finding: &GroupFinding| format!("{}{}", if finding.is_problem { "!" } else { "" }, finding.id);
+    let name = |finding: &GroupFinding| {
+        format!("{}{}", if finding.is_problem { "!" } else { "" }, finding.id.name())
+    };
     (case.verdict(&found).name(), found.iter().map(name).collect())
 }
 
-fn found(case: &GroupEvidence) -> Vec<String> {
+pub(crate) fn found(case: &GroupEvidence) -> Vec<String> {
     diagnosis(case).1
+}
+
+/// Removes the members from all observations.
+pub(crate) fn stop(case: &mut GroupEvidence) {
+    case.first.group.members.clear();
+    case.second.group.members.clear();
+}
+
+pub(crate) fn read_quota(client_id: &str, rate: f64) -> Quotas {
+    let entity = QuotaEntity([("client-id".to_owned(), Some(client_id.to_owned()))].into());
+    [(entity, [("consumer_byte_rate".to_owned(), rate)].into())].into()
 }
 
 #[test]
@@ -87,24 +104,6 @@ fn group_without_lag_is_caught_up() {
 fn progressing_group_with_constant_lag_is_working() {
     let case = case(observation(0, Some(10), 0, 50, 50), observation(6_000, Some(30), 0, 60, 60));
     assert_eq!(diagnosis(&case), ("working", vec![]));
-}
-
-#[test]
-fn group_without_members_is_dead_if_it_has_lag() {
-    let mut left = observation(0, Some(4), 0, 10, 10);
-    left.group.members.clear();
-    left.group.state = "Empty".to_owned();
-    assert_eq!(diagnosis(&case(left.clone(), left.clone())), ("dead", vec!["!no-members".to_owned()]));
-    let mut done = observation(0, Some(10), 0, 10, 10);
-    done.group = left.group;
-    assert_eq!(diagnosis(&case(done.clone(), done)), ("empty", vec!["no-members".to_owned()]));
-}
-
-#[test]
-fn unchanged_offset_is_stuck_only_after_some_time() {
-    let (first, second) = (observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
-    assert_eq!(diagnosis(&case(first.clone(), second)), ("stuck", vec!["!stuck".to_owned()]));
-    assert_eq!(found(&case(first.clone(), first)), [""; 0]);
 }
 
 #[test]
@@ -121,31 +120,13 @@ fn frozen_member_without_earlier_lag_is_stuck_after_a_third_observation() {
 }
 
 /// Returns three observations, 6 s apart, from pairs of committed offset and end.
-fn watched(offsets: [(i64, i64); 3]) -> GroupEvidence {
+pub(crate) fn watched(offsets: [(i64, i64); 3]) -> GroupEvidence {
     let [earlier, first, second] = [0, 1, 2].map(|index: usize| {
         let (committed, end) = offsets[index];
         observation(index as i64 * 6_000, Some(committed), 0, end, end)
     });
     assert!(needs_third_observation(&earlier, &first));
     GroupEvidence { earlier: Some(earlier), ..case(first, second) }
-}
-
-#[test]
-fn progressing_group_with_growing_lag_is_slow() {
-    let case = watched([(4, 10), (16, 70), (28, 130)]);
-    assert_eq!(diagnosis(&case), ("slow", vec!["!slow".to_owned()]));
-    let evidence = &case.findings()[0].evidence;
-    assert_eq!(
-        evidence,
-        &["t-0: reads 2/s, producers write 10/s, lag 6 -> 102; read by client-a at /10.0.0.1"]
-    );
-}
-
-#[test]
-fn lag_that_grows_between_two_commits_is_not_slow() {
-    assert_eq!(diagnosis(&watched([(0, 10), (50, 70), (100, 130)])), ("working", vec![]));
-    let with_backlog = watched([(0, 9_010), (50, 9_070), (100, 9_130)]);
-    assert_eq!(diagnosis(&with_backlog), ("working", vec!["behind".to_owned()]));
 }
 
 #[test]
@@ -156,14 +137,6 @@ fn transaction_marker_at_the_end_is_not_an_unread_record() {
     case.first.group.members.clear();
     case.second.group.members.clear();
     assert_eq!(diagnosis(&case).0, "empty");
-}
-
-#[test]
-fn group_that_commits_without_members_is_not_dead() {
-    let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(12), 0, 15, 15));
-    case.first.group.members.clear();
-    case.second.group.members.clear();
-    assert_eq!(diagnosis(&case), ("working", vec!["no-members".to_owned()]));
 }
 
 #[test]
@@ -186,49 +159,6 @@ fn verdict_is_unknown_if_partitions_are_hidden_or_unreadable() {
     silent.second.positions.get_mut(&topic_partition(0)).unwrap().log = LogRange::default();
     silent.unreadable.insert(topic_partition(0), "no answer".to_owned());
     assert_eq!(diagnosis(&silent), ("unknown", vec!["unreadable".to_owned()]));
-}
-
-#[test]
-fn open_transaction_blocks_a_member_that_has_not_committed_yet() {
-    let mut case = case(observation(6_000, None, 0, 0, 4), observation(12_000, None, 0, 0, 8));
-    case.earlier = Some(observation(0, None, 0, 0, 1));
-    let (verdict, findings) = diagnosis(&case);
-    assert_eq!((verdict, findings[0].as_str()), ("blocked", "!blocked"));
-    assert!(!findings.contains(&"!stuck".to_owned()), "{findings:?}");
-}
-
-#[test]
-fn open_transaction_blocks_after_the_marker_of_an_earlier_one() {
-    let mut case = case(observation(0, Some(6), 0, 7, 10), observation(6_000, Some(6), 0, 7, 12));
-    assert_eq!(diagnosis(&case).0, "stuck");
-    let record = kr_client::admin::RecordTime { offset: Offset(7), timestamp_ms: None, fetched_bytes: 0 };
-    case.second.times.partitions.entry(topic_partition(0)).or_default().set_next(NextRecord::Found(record));
-    assert_eq!(diagnosis(&case), ("blocked", vec!["!blocked".to_owned()]));
-}
-
-#[test]
-fn open_transaction_blocks_with_its_producer_as_evidence() {
-    let mut case = case(observation(0, Some(7), 0, 7, 10), observation(6_000, Some(7), 0, 7, 12));
-    let producer = ActiveProducer {
-        id: 42,
-        epoch: 3,
-        last_sequence: None,
-        last_timestamp_ms: None,
-        coordinator_epoch: None,
-        transaction_start: Some(Offset(7)),
-    };
-    case.open.insert(topic_partition(0), vec![producer]);
-    assert_eq!(diagnosis(&case), ("blocked", vec!["!blocked".to_owned()]));
-    let evidence = &case.findings()[0].evidence;
-    assert_eq!(evidence, &["t-0: last stable offset 7, end 12: producer 42 epoch 3 from offset 7"]);
-}
-
-#[test]
-fn offsets_outside_the_log_are_out_of_range() {
-    let expired = case(observation(0, Some(3), 5, 10, 10), observation(6_000, Some(3), 5, 10, 10));
-    assert!(found(&expired).contains(&"!out-of-range".to_owned()));
-    let cut = case(observation(0, Some(30), 5, 10, 10), observation(6_000, Some(30), 5, 10, 10));
-    assert_eq!(found(&cut), ["!out-of-range"]);
 }
 
 #[test]
@@ -266,7 +196,7 @@ fn blocked_rebalance_names_the_partitions_and_their_members() {
     let second = GroupObservation { at_ms: 6_000, ..first.clone() };
     let case = case(first, second);
     let found = case.findings();
-    let reconciling = found.iter().find(|finding| finding.id == "reconciling").unwrap();
+    let reconciling = found.iter().find(|finding| finding.id == FindingId::Reconciling).unwrap();
     assert_eq!(
         reconciling.evidence,
         [
@@ -275,17 +205,6 @@ fn blocked_rebalance_names_the_partitions_and_their_members() {
             "client-b at /10.0.0.1 waits for t-1, which client-a at /10.0.0.1 still holds",
         ]
     );
-}
-
-#[test]
-fn unassigned_partitions_and_idle_members_are_different_findings() {
-    let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
-    case.subscribed.insert("t".to_owned(), vec![topic_partition(0), topic_partition(1)]);
-    assert_eq!(diagnosis(&case), ("stuck", vec!["!unassigned".to_owned()]));
-    case.subscribed.insert("t".to_owned(), vec![topic_partition(0)]);
-    case.first.group.members.push(member("b", &[]));
-    case.second.group.members.push(member("b", &[]));
-    assert_eq!(diagnosis(&case), ("caught up", vec!["idle-members".to_owned()]));
 }
 
 #[test]
@@ -299,16 +218,18 @@ fn offline_and_uncommitted_partitions_are_reported() {
 
 /// Group that is polled every 5 seconds, while 10 records a second arrive in each partition.
 #[derive(Default)]
-struct Watched {
-    history: GroupHistory,
-    group_type: GroupType,
+pub(crate) struct Watched {
+    /// Id of the group; `g` if empty.
+    pub id: String,
+    pub history: GroupHistory,
+    pub group_type: GroupType,
     /// True if the timestamps of records can be read.
-    has_timestamps: bool,
+    pub has_timestamps: bool,
 }
 
 impl Watched {
     /// Adds an observation. `committed` has, for each partition, the second up to which its records are committed.
-    fn see(
+    pub fn see(
         &mut self,
         second: i64,
         state: &str,
@@ -321,7 +242,8 @@ impl Watched {
             (topic_partition(partition), seen.positions.pop_first().unwrap().1)
         };
         let (state, group_type) = (state.to_owned(), self.group_type);
-        let group = GroupDescription { state, group_type, members, ..GroupDescription::default() };
+        let id = if self.id.is_empty() { "g".to_owned() } else { self.id.clone() };
+        let group = GroupDescription { id, state, group_type, members, ..GroupDescription::default() };
         let positions = (0..).zip(committed).map(position).collect();
         let mut seen = self.history.observe(at_ms, group, positions);
         for (times, committed) in seen.times.partitions.values_mut().zip(committed) {
@@ -498,17 +420,6 @@ fn group_that_commits_rarely_is_stuck_only_after_its_commit_was_due() {
 }
 
 #[test]
-fn members_that_wait_for_a_classic_rebalance_are_not_slow() {
-    let mut group = Watched::default();
-    group.see(100, "Stable", vec![member("a", &[0])], &[100]);
-    group.see(110, "PreparingRebalance", vec![member("a", &[0])], &[101]);
-    assert_eq!(
-        found(&group.see(120, "PreparingRebalance", vec![member("a", &[0])], &[101])),
-        ["!rebalancing"]
-    );
-}
-
-#[test]
 fn member_that_turns_to_its_next_partition_keeps_its_verdict() {
     let mut group = Watched::default();
     for (second, committed) in [(100, [10, 10]), (110, [12, 10]), (120, [14, 10]), (130, [14, 12])] {
@@ -518,7 +429,7 @@ fn member_that_turns_to_its_next_partition_keeps_its_verdict() {
 }
 
 /// Watches a group with these members, one letter each, at this interval. Returns the last summary.
-fn with_members(steps: &str, interval_s: i64, commits: bool) -> GroupSummary {
+pub(crate) fn with_members(steps: &str, interval_s: i64, commits: bool) -> GroupSummary {
     let mut history = GroupHistory::default();
     let summaries = (0..).zip(steps.split(',')).map(|(step, ids)| {
         let mut seen =
@@ -530,31 +441,8 @@ fn with_members(steps: &str, interval_s: i64, commits: bool) -> GroupSummary {
     summaries.reduce(|_, newer| newer).unwrap()
 }
 
-#[test]
-fn only_members_that_keep_being_replaced_make_a_loop() {
-    for (what, steps, interval_s, commits, is_loop) in [
-        ("crashes", "ha,hb,hc", 2, true, true),
-        ("slow polls", "ha,h,hb,h,hc,h", 150, true, true),
-        ("only member never commits", "a,,b,,c", 5, false, true),
-        ("repaired", "ha,hb,hc,hc,hc,hc,hc", 10, true, false),
-        ("deployment", "abc,bc,bcx,cx,cxy,xy,xyz", 2, true, false),
-        ("deployment that starts new members first", "ab,abx,bx,bxy,xy", 2, true, false),
-        ("deployment and rollback", "ab,bx,xy,yc,cd", 30, true, false),
-        ("batch job", "ab,b,,cd,d,,ef,f", 2, true, false),
-    ] {
-        let problem = with_members(steps, interval_s, commits).problem;
-        assert_eq!(
-            problem.is_some_and(|problem| problem.kind == CauseKind::RebalanceLoop),
-            is_loop,
-            "{what}"
-        );
-    }
-    let evidence = with_members("ha,hb,hc", 2, true).problem.unwrap().evidence;
-    assert_eq!(evidence, ["client-b at /10.0.0.1 keeps leaving and joining: at least 2 times"]);
-}
-
 /// Returns the problem of a group that has not committed for 6 seconds, and whose next record has this age.
-fn problem_after(age_s: i64, change: fn(&mut GroupEvidence)) -> Option<(CauseKind, bool)> {
+pub(crate) fn problem_after(age_s: i64, change: fn(&mut GroupEvidence)) -> Option<(CauseKind, bool)> {
     let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 10, 10));
     let unread = Some(Since { at_ms: 6_000 - age_s * 1_000, is_exact: true });
     case.second
@@ -566,58 +454,10 @@ fn problem_after(age_s: i64, change: fn(&mut GroupEvidence)) -> Option<(CauseKin
 }
 
 #[test]
-fn group_without_commits_is_an_alarm_only_if_its_habits_do_not_explain_it() {
-    let (alarm, doubt) = (Some((CauseKind::StuckGroup, true)), Some((CauseKind::StuckGroup, false)));
-    assert_eq!([problem_after(120, |_| ()), problem_after(119, |_| ())], [alarm, doubt]);
-    assert_eq!(problem_after(400, |case| case.usual_wait_ms = 300_000), doubt);
-    assert_eq!(problem_after(3_600, |case| case.second.group.group_type = GroupType::Streams), doubt);
-}
-
-#[test]
-fn group_without_members_is_a_problem_only_while_records_arrive() {
-    fn stop(case: &mut GroupEvidence) {
-        case.first.group.members.clear();
-        case.second.group.members.clear();
-    }
-    assert_eq!(problem_after(3_600, stop), None);
-    let growing = problem_after(3_600, |case| {
-        stop(case);
-        case.second.times.written_ms = Some(0);
-    });
-    assert_eq!(growing, Some((CauseKind::StoppedGroup, true)));
-}
-
-#[test]
-fn retention_is_a_problem_only_for_a_group_that_it_approaches() {
-    fn keep_100_s(case: &mut GroupEvidence) {
-        case.retention_ms.insert("t".to_owned(), 100_000);
-    }
-    assert_eq!(problem_after(80, keep_100_s), Some((CauseKind::ExpiringRecords, true)));
-    assert_eq!(problem_after(79, keep_100_s), Some((CauseKind::StuckGroup, false)));
-    let catching_up = problem_after(99, |case| {
-        keep_100_s(case);
-        case.first = observation(0, Some(0), 0, 10, 10);
-    });
-    assert_eq!(catching_up, None);
-    let deleted_to = |start| {
-        found(&case(observation(0, Some(50), 0, 99, 99), observation(6_000, Some(50), start, 99, 99)))
-    };
-    assert_eq!([deleted_to(30), deleted_to(5)], [vec!["!expiring", "!stuck"], vec!["!stuck"]]);
-}
-
-#[test]
 fn topic_that_no_member_reads_is_named_but_is_no_problem() {
     let mut seen = observation(0, Some(10), 0, 10, 10);
     let deleted = observation(0, Some(1), 5, 10, 10).positions.remove(&topic_partition(0)).unwrap();
     seen.positions.insert(TopicPartition::new("old", PartitionId(0)), deleted);
     let case = case(seen.clone(), GroupObservation { at_ms: 6_000, ..seen });
     assert_eq!((found(&case), case.summary().problem), (vec!["abandoned-topics".to_owned()], None));
-}
-
-#[test]
-fn group_that_has_read_past_an_open_transaction_is_not_blocked() {
-    assert_eq!(
-        found(&case(observation(0, Some(8), 0, 4, 10), observation(6_000, Some(10), 0, 4, 10))),
-        [""; 0]
-    );
 }

@@ -8,7 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication};
-use crate::cause::{Cause, CauseKind};
+use crate::cause::Cause;
+use crate::kind::{CauseKind, Family};
 use crate::transaction::BlockingTransaction;
 
 /// Observed state of a replica.
@@ -273,10 +274,7 @@ impl PartitionEvidence {
 
 impl Evidence {
     fn of_cause(cause: &Cause) -> Self {
-        let is_inferred = matches!(
-            cause.kind,
-            CauseKind::Throttle | CauseKind::SlowLink | CauseKind::SlowBroker | CauseKind::BrokerCutOff
-        );
+        let is_inferred = cause.kind.family() == Family::Replication || cause.kind == CauseKind::BrokerCutOff;
         Self {
             confidence: if is_inferred { Confidence::Likely } else { Confidence::Certain },
             broker: cause.scope.nodes.first().filter(|_| cause.scope.nodes.len() == 1).map(|id| id.0),

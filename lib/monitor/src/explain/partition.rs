@@ -1,9 +1,9 @@
 //! Explains the state of a partition, and the effect of a further failure.
 
 use kr_client::admin::TopicPartition;
-use kr_health::{BlockingTransaction, BrokerState, PartitionFinding, Reason, ReplicaFacts, Replication};
-use kr_text::count::counted;
-use kr_text::shell::operand;
+use kr_health::{
+    BlockingTransaction, BrokerState, CauseKind, Facts, PartitionFinding, Reason, ReplicaFacts, Replication,
+};
 use kr_wire::ids::NodeId;
 
 use super::{Confidence, Evidence, Explanation, no_failover, reach_of};
@@ -25,7 +25,7 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
     };
     let mut explanations = Vec::new();
     explanations.extend(reassignment(cluster, topic_partition, &partition));
-    explanations.extend(impossible_min(cluster, topic_partition, &partition));
+    explanations.extend(impossible_min(cluster, topic_partition));
     explanations.extend(
         findings(cluster, topic_partition)
             .iter()
@@ -66,13 +66,25 @@ fn facts(
     let rate = |node: NodeId| current_rate(cluster, topic_partition, node);
     let of_leader = partition.leader.and_then(rate).unwrap_or(0.0);
     let own = rate(id);
+    let failed_disk = cluster.causes().iter().find(|cause| {
+        cause.kind == CauseKind::DiskFailed
+            && cause.scope.nodes.contains(&id)
+            && cause.scope.has(topic_partition)
+    });
+    let is_usable = partition.leader.is_some() && partition.isr.contains(&id);
+
     ReplicaFacts {
         broker: broker_state(cluster, id),
+        failure: if is_usable { None } else { failed_disk.map(|cause| cause.evidence.join("; ")) },
+        throttle: Facts { nodes: cluster.node_facts(), ..Facts::default() }.replica_throttle(
+            topic_partition,
+            id,
+            partition.leader,
+        ),
         is_offline: partition.offline.contains(&id),
         behind: current_lag(cluster, topic_partition, id),
         gain: own.map(|own| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
-        ..ReplicaFacts::default()
     }
 }
 
@@ -134,10 +146,12 @@ fn cause(
             if let Some(next) = next_for_process(cluster, id) {
                 explanation.next = vec![next];
             }
-            // Only a leader can copy the replica to another broker.
-            if is_down(cluster, id) && partition.leader.is_some() {
-                explanation.next.push(format!("or move its replicas: `kr reassign plan drain {id}`"));
-            }
+            // The first step of a cause is the one above. The others depend on the rest of the cluster.
+            let of_broker = cluster
+                .causes_of(topic_partition)
+                .into_iter()
+                .filter(|cause| cause.scope.nodes.contains(&id));
+            explanation.next.extend(of_broker.flat_map(|cause| cause.next.into_iter().skip(1)));
         }
         (_, Some(id)) => explanation.evidence = lagging(cluster, topic_partition, partition, id),
         _ => {}
@@ -343,32 +357,25 @@ fn reassignment(
     };
     let next = match down.is_empty() {
         true => "watch it: `kr reassign status`",
-        false => "bring the broker back, or cancel: `kr reassign cancel`",
+        false => "bring the broker back, or cancel: `kr reassign cancel --stalled`",
     };
     let next = vec![next.to_owned()];
     Some(Explanation { rule: "R6", confidence: Confidence::Certain, evidence, conclusion, next })
 }
 
 /// Explains R7: `min.insync.replicas` can never be reached.
-fn impossible_min(
-    cluster: &ClusterState,
-    topic_partition: &TopicPartition,
-    partition: &Partition<'_>,
-) -> Option<Explanation> {
-    let min = cluster.min_isr(topic_partition)?;
-    let replicas = partition.replicas.len();
-    (min as usize > replicas).then(|| Explanation {
+fn impossible_min(cluster: &ClusterState, topic_partition: &TopicPartition) -> Option<Explanation> {
+    let cause = cluster
+        .causes_of(topic_partition)
+        .into_iter()
+        .find(|cause| cause.kind == CauseKind::MinIsrTooHigh)?;
+
+    Some(Explanation {
         rule: "R7",
         confidence: Confidence::Certain,
-        evidence: vec![Evidence::now(format!(
-            "min.insync.replicas is {min}, but the partition has {}",
-            counted(replicas, "replica")
-        ))],
-        conclusion: "writes with acks=all are always refused".to_owned(),
-        next: vec![format!(
-            "`kr topic config set {} min.insync.replicas={replicas}`",
-            operand(&topic_partition.topic)
-        )],
+        evidence: cause.evidence.into_iter().map(Evidence::now).collect(),
+        conclusion: format!("{}, so writes with acks=all are always refused", cause.title),
+        next: cause.next,
     })
 }
 

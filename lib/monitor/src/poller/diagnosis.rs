@@ -88,7 +88,7 @@ pub async fn nodes(client: &Client, request: &NodeRequest) -> Observation {
     let mut gaps =
         errors.iter().filter(|(data, ..)| *data == Data::LogDirs).map(|(.., error)| convert::gap(error));
     let gap = gaps.find(|gap| !matches!(gap, UnknownReason::Unsupported(_)));
-    Observation::Nodes(ObservedValue::new((facts, gap), system_time(), Source::Probe))
+    Observation::Nodes(Box::new(ObservedValue::new((facts, gap), system_time(), Source::Probe)))
 }
 
 /// Lists and judges all groups at once, for a command that does not keep polling. Brokers that are `silent` are not asked.

@@ -243,7 +243,7 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
         is_problem: found.is_problem,
         what: found.what,
         evidence: found.evidence,
-        advice: found.advice.to_owned(),
+        advice: found.advice,
         members: found.members,
     };
     let report = GroupReport {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
-use kr_collect::NodeRequest;
+use kr_collect::{CertificateReader, NodeRequest};
 use kr_health::{Facts, ReplicaProgress};
 use kr_wire::ids::NodeId;
 
@@ -22,6 +22,7 @@ pub(super) struct NodeWatch {
     /// True if the last request to the quorum failed.
     pub(super) is_quorum_silent: bool,
     asked_for: Trouble,
+    certificates: CertificateReader,
 }
 
 /// Signs of a failure. Nodes are asked again when they change.
@@ -43,6 +44,7 @@ impl Poller {
             silent_quorum: self.nodes.is_quorum_silent.then(String::new),
             ..Facts::default()
         });
+        request.certificates = self.nodes.certificates.clone();
         request.lagging_topics =
             self.configs.unhealthy().take(NodeRequest::TOPICS_MAX).map(str::to_owned).collect();
         // Only throttles differ between brokers.

@@ -505,5 +505,5 @@ pub enum Observation {
     /// Summaries of some groups; others keep their previous ones.
     GroupSummaries(ObservedValue<Vec<Arc<GroupSummary>>>),
     /// Answers of single nodes, and the reason why failed disks may be missing.
-    Nodes(ObservedValue<(NodeFacts, Option<UnknownReason>)>),
+    Nodes(Box<ObservedValue<(NodeFacts, Option<UnknownReason>)>>),
 }

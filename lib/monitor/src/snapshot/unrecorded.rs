@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, ConfigSource, TransactionDescription, TransactionListing};
+use kr_health::Expectations;
 
 use super::shared::Shared;
 use super::throughput::{Throughput, TopicMeasurement};
@@ -101,6 +102,8 @@ pub struct Unrecorded {
     pub acls: Polled<Known<AclList>>,
     /// Advice for the latest failure to connect, which may be over.
     pub advice: Arc<ConnectionAdvice>,
+    /// Expectations of the context for groups and topics.
+    pub expectations: Arc<Expectations>,
 }
 
 impl Unrecorded {

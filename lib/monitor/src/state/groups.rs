@@ -132,6 +132,21 @@ impl ClusterState {
         self.group_overview().problems.iter().filter(|summary| self.is_current(summary)).cloned().collect()
     }
 
+    /// Returns the summaries that the diagnosis needs: those with a problem, and those with an allowed lag.
+    pub(super) fn groups_to_judge(&self) -> Vec<Arc<GroupSummary>> {
+        let mut groups = self.groups_with_problems();
+        let expectations = &self.unrecorded.expectations;
+        if !expectations.max_lag.is_empty() {
+            let others = self
+                .watched
+                .groups
+                .values()
+                .filter(|summary| summary.problem.is_none() && self.is_current(summary));
+            groups.extend(others.filter(|summary| expectations.problem_of(summary).is_some()).cloned());
+        }
+        groups
+    }
+
     /// Returns the alarm of a group in a recording of an earlier release, which has no summaries.
     fn recorded_problem(&self, id: &str) -> Option<GroupSummary> {
         let stuck = self.stuck_rebalance(id);
@@ -142,7 +157,7 @@ impl ClusterState {
                 .filter(|report| matches!(report.verdict, GroupVerdict::Stuck | GroupVerdict::Blocked))?;
             let is_alarm = track.latest.as_of.0 - track.unread_since()?.at_ms >= GroupProblem::ALARM_AFTER_MS;
             let evidence = report.findings.first()?.evidence.clone();
-            Some(GroupProblem { kind: CauseKind::StuckGroup, is_alarm, evidence, stalled: Vec::new() })
+            Some(GroupProblem::new(CauseKind::StuckGroup, is_alarm, evidence))
         })?;
         Some(GroupSummary {
             id: id.into(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kr_health::History;
+use kr_health::{BrokerEvent, BrokerStep, History};
 use kr_wire::ids::NodeId;
 
 use super::ClusterState;
@@ -11,8 +11,6 @@ use super::quorum::{is_new_leader, leader_now};
 use crate::event::{Change, Event};
 use crate::snapshot::{ObservedValue, Reachability, Source};
 
-/// Period in which controller changes are counted.
-const ELECTION_WINDOW: Duration = Duration::from_secs(600);
 /// Time for which an unclean election remains an alarm and a finding of its partition.
 const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
@@ -37,7 +35,32 @@ pub(super) fn of(cluster: &ClusterState) -> History {
             .map(|broker| broker.id)
             .filter(was_shut_down)
             .collect(),
+        broker_events: cluster
+            .brokers()
+            .iter()
+            .flat_map(|broker| broker_events(cluster, broker.id))
+            .collect(),
     }
+}
+
+/// Returns the recent changes of a broker's registration, oldest first.
+fn broker_events(cluster: &ClusterState, broker: NodeId) -> Vec<BrokerEvent> {
+    let mut events = Vec::new();
+    for event in cluster.registration_events(broker) {
+        let age = cluster.now.since(event.when.latest());
+        if age >= History::WINDOW {
+            break;
+        }
+        let step = match event.change {
+            Change::Shutdown(_) => BrokerStep::ShuttingDown,
+            Change::Fence(_) => BrokerStep::Fenced,
+            Change::Unfence(_) => BrokerStep::Unfenced,
+            _ => continue,
+        };
+        events.push(BrokerEvent { broker, step, age });
+    }
+    events.reverse();
+    events
 }
 
 /// Counts each recent controller once. A replaced one can answer again for a moment, and an election can fail.
@@ -46,7 +69,7 @@ fn controller_changes(cluster: &ClusterState) -> usize {
     let led = cluster.terms.iter().rev().filter(|term| term.leader.is_some());
     // The oldest known controller is not a change.
     let changes = led.filter(|term| term.epoch.is_none_or(|epoch| epochs.insert(epoch))).skip(1);
-    changes.filter(|term| cluster.now.since(term.since.latest()) < ELECTION_WINDOW).count()
+    changes.filter(|term| cluster.now.since(term.since.latest()) < History::WINDOW).count()
 }
 
 /// Returns the recent unclean elections, newest first.

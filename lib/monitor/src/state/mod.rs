@@ -244,7 +244,7 @@ impl ClusterState {
             }
             Observation::GroupReports(seen) => self.observe_groups(seen),
             Observation::GroupSummaries(seen) => self.observe_summaries(seen.value),
-            Observation::Nodes(seen) => self.watched.nodes = Some(Arc::new(seen)),
+            Observation::Nodes(seen) => self.watched.nodes = Some(Arc::from(seen)),
             Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
             Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
             Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,

@@ -15,7 +15,7 @@ use kr_collect::{GroupSurvey, NodeRequest};
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{Data, Facts};
+use kr_health::{BrokerEvent, Data, Facts};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -30,8 +30,14 @@ use crate::topic::health::led_by_answering;
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Data that each broker reports only for itself.
-const OF_EACH_BROKER: &[Data] =
-    &[Data::BrokerConfigs, Data::LogDirs, Data::Versions, Data::Groups, Data::Transactions];
+const OF_EACH_BROKER: &[Data] = &[
+    Data::BrokerConfigs,
+    Data::LogDirs,
+    Data::Certificates,
+    Data::Versions,
+    Data::Groups,
+    Data::Transactions,
+];
 
 /// Facts that a command needs. The brokers, the quorum and the metadata of all topics are always read.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +55,17 @@ impl Wanted {
     pub fn causes() -> Self {
         use Data::*;
         Self {
-            data: [Topics, TopicConfigs, BrokerConfigs, LogDirs, Quorum, Reassignments, Transactions].into(),
+            data: [
+                Topics,
+                TopicConfigs,
+                BrokerConfigs,
+                LogDirs,
+                Certificates,
+                Quorum,
+                Reassignments,
+                Transactions,
+            ]
+            .into(),
             ..Self::default()
         }
     }
@@ -106,6 +122,7 @@ impl Reading {
             facts.topic_configs,
             facts.transactions,
             (facts.groups, facts.unread_groups),
+            facts.history.broker_events,
         ) = tokio::join!(
             reassignments(client, facts, of_moves),
             eligible_replicas(client, &facts.topics),
@@ -113,6 +130,7 @@ impl Reading {
             topic_configs(client, wanted, facts, of_configs),
             transactions(client, wanted, facts, of_transactions),
             groups(client, wanted, facts, of_groups),
+            broker_events(client, wanted, facts),
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         Ok(())
@@ -190,10 +208,25 @@ async fn reassignments(
     None
 }
 
+async fn broker_events(client: &Client, wanted: &Wanted, facts: &Facts) -> Vec<BrokerEvent> {
+    match &facts.quorum {
+        Some(quorum) if wanted.data.contains(&Data::Quorum) => {
+            kr_collect::broker_events(client, quorum).await
+        }
+        _ => Vec::new(),
+    }
+}
+
 async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> NodeFacts {
     let mut request = NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(facts) };
     request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
     request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
+    if !wanted.data.contains(&Data::Certificates) || wanted.topics.is_some() {
+        request.certificates_of.clear();
+    }
+    // Misrouted brokers are already among those that do not answer.
+    request.identities_of.clear();
+
     if let Some(topics) = &wanted.topics {
         request.lagging_topics.retain(|topic| !topics.contains(topic));
         request.lagging_topics.extend(topics.iter().cloned());

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
 use kr_health::checks::{self, Finding};
-use kr_health::{Cause, CauseKind, Facts, Severity, diagnose};
+use kr_health::{Cause, Facts, Family, Severity, diagnose};
 use kr_text::count::counted;
 
 use super::state::{MIN_ISR, State};
@@ -18,6 +18,9 @@ use super::{predict, wait};
 
 /// Checks whose findings in existing topics the steps report themselves, because they need a confirmation.
 const OF_STEPS: [&str; 3] = ["P01", "P02", "S01"];
+
+/// Checks for the degrees of one problem, the worst first.
+const DEGREES: [&str; 4] = ["P01", "P02", "P03", "P04"];
 
 /// Remembers the partitions that rejected writes before the changes, or that were reported.
 pub struct Judge<'a> {
@@ -33,6 +36,53 @@ fn rejecting(facts: &Facts) -> impl Iterator<Item = TopicPartition> {
     found.map(|(topic, partition)| TopicPartition::new(topic.name.as_str(), partition.id))
 }
 
+/// Partition that rejects writes with `acks=all`.
+struct Rejection {
+    in_sync: usize,
+    needed: i32,
+    length: Length,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Length {
+    /// It ends with a copy that takes less time than producers retry.
+    Brief,
+    /// It ends when the new replicas are copied.
+    UntilCopied,
+    Lasting,
+}
+
+impl Rejection {
+    fn of(name: &TopicPartition, state: &State) -> Option<Self> {
+        let facts = &state.facts;
+        let partition = predict::partition(facts, name)?;
+        let min_isr = facts.min_isr(predict::topic(facts, &name.topic)?);
+
+        let length = if !min_isr.is_some_and(|min_isr| wait::needs_copy(facts, name, min_isr)) {
+            Length::Lasting
+        } else if state.own_moves.get(name) == Some(&true) {
+            Length::Brief
+        } else {
+            Length::UntilCopied
+        };
+        let needed = min_isr.map_or(1, |min| min.of(partition.replicas.len()));
+        Some(Self { in_sync: partition.isr.len(), needed, length })
+    }
+
+    fn warning(&self, name: &TopicPartition) -> Warning {
+        let until = if self.length == Length::Lasting { "" } else { " until its new replicas are copied" };
+        let in_sync = counted(self.in_sync, "replica");
+        let text = format!(
+            "{name} keeps {in_sync} in sync and needs {}: writes with acks=all will be rejected{until}",
+            self.needed
+        );
+
+        let key =
+            format!("{name} rejects writes{}", if self.length == Length::Brief { " briefly" } else { until });
+        Warning::keyed(text, key)
+    }
+}
+
 impl<'a> Judge<'a> {
     pub fn new(before: &'a Facts) -> Self {
         Self { before, rejecting: rejecting(before).collect() }
@@ -40,33 +90,20 @@ impl<'a> Judge<'a> {
 
     /// Reports the partitions that reject writes for the first time.
     pub fn check_step(&mut self, state: &State, review: &mut Review) {
-        let (facts, mut warnings, mut is_any_temporary) = (&state.facts, Vec::new(), false);
-        for name in rejecting(facts).filter(|name| predict::topic(self.before, &name.topic).is_some()) {
-            let (Some(topic), Some(partition)) =
-                (predict::topic(facts, &name.topic), predict::partition(facts, &name))
-            else {
-                continue;
-            };
-            if !self.rejecting.insert(name.clone()) {
+        let mut warnings = Vec::new();
+        let mut is_any_temporary = false;
+        for name in rejecting(&state.facts) {
+            let is_new_topic = predict::topic(self.before, &name.topic).is_none();
+            if is_new_topic || !self.rejecting.insert(name.clone()) {
                 continue;
             }
-            let min_isr = facts.min_isr(topic);
-            let is_until_copied = min_isr.is_some_and(|min_isr| wait::needs_copy(facts, &name, min_isr));
-            // Producers retry for longer than a brief copy takes.
-            let is_brief = is_until_copied && state.own_moves.get(&name) == Some(&true);
-            review.raise(if is_brief { Risk::Careful } else { Risk::Lossy });
-            is_any_temporary |= is_until_copied;
-            let until = if is_until_copied { " until its new replicas are copied" } else { "" };
-            let (in_sync, needed) = (
-                counted(partition.isr.len(), "replica"),
-                min_isr.map_or(1, |min| min.of(partition.replicas.len())),
-            );
-            let text = format!(
-                "{name} keeps {in_sync} in sync and needs {needed}: writes with acks=all will be rejected{until}"
-            );
-            let key = format!("{name} rejects writes{}", if is_brief { " briefly" } else { until });
-            warnings.push((name, Warning::keyed(text, key)));
+            let Some(rejection) = Rejection::of(&name, state) else { continue };
+
+            review.raise(if rejection.length == Length::Brief { Risk::Careful } else { Risk::Lossy });
+            is_any_temporary |= rejection.length != Length::Lasting;
+            warnings.push((name.clone(), rejection.warning(&name)));
         }
+
         if !warnings.is_empty() {
             review.effects.push(format!(
                 "below {MIN_ISR}, consumers do not see new records either, not even those with acks=1"
@@ -86,8 +123,11 @@ impl<'a> Judge<'a> {
         let mut unchanged = self.before.clone();
         predict::finish_moves(&mut unchanged);
         self.rejecting.extend(rejecting(&unchanged));
+
         predict::finish_moves(&mut state.facts);
         self.check_step(state, review);
+        review.warn(unreachable_leaders(&unchanged, &state.facts));
+
         let causes = new_causes(&unchanged, &state.facts);
         review.warn(causes.iter().map(|cause| {
             Warning::predicted_as(
@@ -95,6 +135,7 @@ impl<'a> Judge<'a> {
                 format!("afterwards, {}", cause.summary()),
             )
         }));
+
         for findings in new_findings(&unchanged, &state.facts, &causes).into_values() {
             review.warn(findings.iter().map(|Finding { check, symptom, .. }| {
                 Warning::predicted_as(
@@ -110,13 +151,35 @@ impl<'a> Judge<'a> {
     }
 }
 
+/// Warns of each broker that does not answer and becomes a leader. Perhaps only this machine cannot reach it.
+fn unreachable_leaders(before: &Facts, after: &Facts) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for (&id, why) in &after.unreachable {
+        let gained = after.partitions().filter(|(topic, partition)| {
+            let old = predict::topic(before, &topic.name).and_then(|old| old.partition(partition.id));
+            partition.leader == Some(id) && old.is_none_or(|old| old.leader != Some(id))
+        });
+        let count = gained.count();
+        if count > 0 {
+            let text = format!(
+                "broker {id} does not answer ({why}), and becomes the leader of {}: clients that cannot reach it either will fail",
+                counted(count, "partition")
+            );
+            warnings.push(Warning::predicted_as(&format!("unreachable leader {id}"), text));
+        }
+    }
+    warnings
+}
+
 /// Returns the alarms that did not exist before. A follower that lags behind another leader is still the same problem.
 fn new_causes(before: &Facts, after: &Facts) -> Vec<Cause> {
-    let is_lag = |cause: &Cause| (CauseKind::Throttle..=CauseKind::SlowBroker).contains(&cause.kind);
-    let (known, mut causes) = (diagnose(before), diagnose(after));
+    let is_lag = |cause: &Cause| cause.kind.family() == Family::Replication;
     let is_same = |one: &Cause, other: &Cause| {
         (one.kind, &one.target) == (other.kind, &other.target) || is_lag(one) && is_lag(other)
     };
+
+    let known = diagnose(before);
+    let mut causes = diagnose(after);
     causes.retain(|cause| cause.is_alarm() && !known.iter().any(|old| is_same(old, cause)));
     causes
 }
@@ -126,24 +189,32 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<&'s
     let all: Vec<_> = checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
     let known: BTreeSet<_> =
         checks::run(before, &all).into_iter().map(|old| (old.check.id, old.symptom.subject)).collect();
-    let (mut findings, mut seen, mut by_check) =
-        (checks::run(after, &all), BTreeSet::new(), BTreeMap::<_, Vec<_>>::new());
+
+    let mut findings = checks::run(after, &all);
     findings.sort_by_key(|finding| finding.symptom.subject.starts_with("topic __"));
+
+    let mut seen = BTreeSet::new();
+    let mut by_check = BTreeMap::<_, Vec<_>>::new();
     for finding in findings {
-        let (id, subject) = (finding.check.id, &finding.symptom.subject);
+        let id = finding.check.id;
+        let subject = &finding.symptom.subject;
+        let had = |id| known.contains(&(id, subject.clone()));
+        let was_worse =
+            DEGREES.contains(&id) && DEGREES.into_iter().take_while(|worse| *worse != id).any(had);
+        if had(id) || was_worse {
+            continue;
+        }
+
         let existed =
             subject.strip_prefix("topic ").is_none_or(|name| predict::topic(before, name).is_some());
-        let had = |id| known.contains(&(id, subject.clone()));
-        // P01 to P04 are the degrees of one problem, the worst first.
-        let was_worse = ("P02"..="P04").contains(&id)
-            && ["P01", "P02", "P03"].into_iter().any(|worse| worse < id && had(worse));
         let is_reported =
             existed && OF_STEPS.contains(&id) || causes.iter().any(|cause| cause.explains(id, subject));
-        if !had(id)
-            && !was_worse
-            && !is_reported
-            && (existed || seen.insert((subject.clone(), finding.symptom.evidence.clone())))
-        {
+        if is_reported {
+            continue;
+        }
+
+        // Several checks can make the same observation about a new topic.
+        if existed || seen.insert((subject.clone(), finding.symptom.evidence.clone())) {
             by_check.entry(id).or_default().push(finding);
         }
     }

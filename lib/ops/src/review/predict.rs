@@ -199,22 +199,34 @@ pub fn set_config(facts: &mut Facts, change: &KeyChange) {
     }
 }
 
+/// Returns the number of replicas of a new topic without an assignment.
+pub fn replication_factor(new: &NewTopic, defaults: &Settings) -> Option<usize> {
+    match new.replication_factor {
+        Some(factor) => usize::try_from(factor).ok(),
+        None => defaults.get("default.replication.factor")?.value.parse().ok(),
+    }
+}
+
 /// Adds a topic. Without an assignment, one partition stands for all, on brokers in as many racks as possible.
 pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
     let Err(index) = position(facts, &new.name) else { return };
     let mut assignments = new.assignments.clone();
     if assignments.is_empty() {
-        let factor =
-            new.replication_factor.or_else(|| defaults.get("default.replication.factor")?.value.parse().ok());
+        // Brokers that run come first. Kafka uses fenced ones only if there are too few others.
         let mut racks = BTreeSet::new();
         let mut brokers: Vec<_> =
             facts.in_service().map(|broker| (!racks.insert(&broker.rack), broker.id)).collect();
-        brokers.sort_by_key(|broker| *broker);
-        let Some(chosen) = factor.and_then(|factor| brokers.get(..usize::try_from(factor).ok()?)) else {
+        brokers.sort_unstable();
+        let fenced = facts.brokers.iter().map(|broker| broker.id).filter(|id| !is_live(facts, *id));
+        let candidates: Vec<NodeId> = brokers.into_iter().map(|(_, id)| id).chain(fenced).collect();
+
+        let Some(chosen) = replication_factor(new, defaults).and_then(|factor| candidates.get(..factor))
+        else {
             return;
         };
-        assignments.push(chosen.iter().map(|(_, id)| *id).collect());
+        assignments.push(chosen.to_vec());
     }
+
     let inherited =
         defaults.get(MIN_ISR).map(|it| (MIN_ISR.to_owned(), Setting { is_own: false, ..it.clone() }));
     let own = new

@@ -24,11 +24,12 @@ use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::features::enables_eligible_leaders;
-use super::limits;
 use super::state::{AccessState, Caller, MIN_ISR, ScramLogin, State};
+use super::{limits, predict};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;
 use crate::change::Change;
+use crate::cluster::unconfirmed;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
 use crate::partition::observe;
@@ -40,15 +41,25 @@ use crate::topic::usage::known_readers;
 /// Maximum time to wait for data that only adds warnings.
 const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 
+/// Maximum time to wait for a broker that may become a leader.
+const BROKER_WAIT: Duration = Duration::from_secs(2);
+
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // This discards the gaps that the client has noted, so it comes first.
     let access = access(client, changes).await?;
     let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, None).await? };
     read_offline_partitions(client, &mut state).await;
+    if changes.iter().any(can_change_leaders) {
+        read_unreachable(client, &mut state.facts).await;
+    }
+
     for change in changes {
         match change {
-            Change::CreateTopics(topics) => read_defaults(client, topics, &mut state).await,
+            Change::CreateTopics(topics) => {
+                read_defaults(client, topics, &mut state).await;
+                read_fenced_brokers(client, topics, &mut state).await;
+            }
             Change::AddPartitions(increases) => {
                 let topics: Vec<&str> = increases.iter().map(|more| more.topic.as_str()).collect();
                 state.readers = optional(client, known_readers(client, &topics)).await.0;
@@ -185,6 +196,36 @@ async fn read_offline_partitions(client: &Client, state: &mut State) {
         state.logs = observe::replicas(client, &state.facts.topics, &offline, &BTreeSet::new()).await;
         state.facts.eligible = crate::facts::eligible_replicas(client, &state.facts.topics).await;
     }
+}
+
+fn can_change_leaders(change: &Change) -> bool {
+    match change {
+        Change::ElectLeaders(_, partitions) => !partitions.is_empty(),
+        Change::MoveReplicas(moves) => !moves.moves.is_empty(),
+        _ => false,
+    }
+}
+
+/// Finds the brokers in service that do not answer, as the diagnosis does.
+async fn read_unreachable(client: &Client, facts: &mut Facts) {
+    let brokers: Vec<NodeId> = facts.in_service().map(|broker| broker.id).collect();
+    let answers =
+        optional(client, unconfirmed::versions(client, brokers, client.patience(BROKER_WAIT))).await;
+    facts.unreachable =
+        answers.into_iter().filter_map(|(id, answer)| Some((id, answer.err()?.why))).collect();
+}
+
+/// Adds the fenced brokers if a new topic has more replicas than brokers run. The controller then uses them as well.
+async fn read_fenced_brokers(client: &Client, topics: &[NewTopic], state: &mut State) {
+    let running = state.facts.brokers.len();
+    let needs_more = |topic: &NewTopic| predict::replication_factor(topic, &state.defaults) > Some(running);
+    if client.options().controllers || !topics.iter().any(needs_more) {
+        return;
+    }
+
+    let listed = optional(client, async { client.describe_cluster().await.ok() }).await;
+    let brokers = listed.into_iter().flat_map(|cluster| cluster.brokers);
+    state.facts.brokers.extend(brokers.filter(|broker| broker.is_fenced == Some(true)));
 }
 
 /// Reads data that only adds warnings. A change needs neither the right to it nor the brokers that have it.

@@ -4,15 +4,16 @@
 mod tests;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Address;
-use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment};
+use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::nodes::{NodeFacts, Setting};
-use kr_health::{Cause, Data, Facts, diagnose};
+use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
-use kr_wire::ids::{DirectoryId, parse_uuid_text};
+use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
 use super::{ClusterState, history};
 use crate::requests::Purpose;
@@ -44,15 +45,41 @@ impl ClusterState {
         }
     }
 
-    /// Returns the facts that causes depend on. Most healthy topics and all healthy groups are left out.
+    /// Says how many groups and topics the diagnosis ignores, if any.
+    pub fn ignored(&self) -> Option<String> {
+        let groups = self.groups.iter().flat_map(|seen| &seen.value.0).map(|group| &*group.id);
+        let topics = self.topics.iter().map(|topic| &*topic.columns.name);
+        self.unrecorded.expectations.describe_ignored(groups, topics)
+    }
+
+    /// Returns the facts that causes depend on. Most healthy topics, all healthy groups and what is ignored are left out.
     pub fn facts(&self) -> Facts {
+        let has_silent_broker = !self.unreachable().is_empty();
+        let mut facts = self.facts_with(self.topic_facts(has_silent_broker), self.groups_to_judge());
+        self.unrecorded.expectations.apply(&mut facts);
+        facts
+    }
+
+    /// Returns the causes in the cluster that concern a partition, with their effects and advice for it alone.
+    pub fn causes_of(&self, partition: &TopicPartition) -> Vec<Cause> {
+        let topics = self.topic(&partition.topic).map(|entry| topic(&entry.columns));
+        let facts = self.facts_with(topics.into_iter().collect(), Vec::new());
+        causes_of(&Subject::Partition(partition.clone()), &facts, self.causes())
+    }
+
+    /// Returns the brokers in service that do not answer at their address, with the reasons.
+    fn unreachable(&self) -> BTreeMap<NodeId, String> {
         let silent = self.brokers().iter().filter(|broker| !broker.is_fenced && self.is_silent(broker.id));
-        let unreachable: BTreeMap<_, _> = silent
+        let mut unreachable: BTreeMap<_, _> = silent
             .filter_map(|broker| {
                 Some((broker.id, self.pulses.get(&broker.id)?.value.round_trip.as_ref().err()?.to_string()))
             })
             .collect();
-        let topics = self.topic_facts(!unreachable.is_empty());
+        unreachable.extend(self.node_facts().misrouted);
+        unreachable
+    }
+
+    fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
         let min_isr = |topic: &Topic| {
             let value = self.configs.get(topic.name.as_str())?.value.min_isr.as_ref().ok()?.to_string();
             Some((topic.name.clone(), [(MIN_ISR.to_owned(), Setting { value, is_own: false })].into()))
@@ -71,6 +98,7 @@ impl ClusterState {
             .filter(|(partition, _)| self.counts.offline > 0 && self.elr_age(partition).is_none());
         let lacks_topics =
             self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some();
+
         Facts {
             unknown: lacks_topics.then_some(Data::Topics).into_iter().collect(),
             no_answer: self
@@ -80,7 +108,7 @@ impl ClusterState {
                 .map(|failure| failure.error.to_string()),
             is_login_failed: self.unrecorded.advice.is_login,
             brokers: self.brokers().iter().map(Broker::node).collect(),
-            unreachable,
+            unreachable: self.unreachable(),
             nodes: self.node_facts(),
             topic_configs: topics.iter().filter_map(min_isr).collect(),
             topics,
@@ -91,12 +119,18 @@ impl ClusterState {
             eligible: eligible
                 .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
                 .collect(),
-            groups: self.groups_with_problems(),
+            groups,
             unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
             transactions: self.diagnosis.transactions.found.clone(),
             history: history::of(self),
+            now_ms: self.now.0,
             ..Facts::default()
         }
+    }
+
+    /// Returns true if another broker answers at the address of this one.
+    pub fn is_misrouted(&self, id: NodeId) -> bool {
+        self.watched.nodes.as_ref().is_some_and(|seen| seen.value.0.misrouted.contains_key(&id))
     }
 
     fn silent_quorum(&self) -> Option<String> {
@@ -111,7 +145,8 @@ impl ClusterState {
         }
     }
 
-    fn node_facts(&self) -> NodeFacts {
+    /// Returns the current answers of single nodes.
+    pub fn node_facts(&self) -> NodeFacts {
         let seen =
             self.watched.nodes.as_ref().filter(|seen| self.outdated(seen.as_of, NODES_CURRENT).is_none());
         let mut nodes = seen.map(|seen| seen.value.0.clone()).unwrap_or_default();

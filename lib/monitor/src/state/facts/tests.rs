@@ -170,14 +170,14 @@ fn late_answer_of_a_replaced_controller_is_not_a_change() {
 }
 
 #[test]
-fn frequent_controller_changes_are_an_alarm() {
+fn more_controller_changes_than_voters_are_an_alarm() {
     let mut cluster = ClusterState::default();
     let voters = [[(1, 0), (2, 0), (3, 0)], [(2, 0), (1, 0), (3, 0)]];
-    for epoch in 1..=4 {
+    for epoch in 1..=5 {
         assert_eq!(texts(&cluster), [""; 0], "{epoch}");
         with_quorum(&mut cluster, epoch, i64::from(epoch) * 60_000, &voters[epoch as usize % 2]);
     }
-    assert_eq!(texts(&cluster), ["3 controller changes in 10 minutes"]);
-    with_quorum(&mut cluster, 4, 900_000, &voters[0]);
+    assert_eq!(texts(&cluster), ["4 controller changes in 10 minutes"]);
+    with_quorum(&mut cluster, 5, 900_000, &voters[1]);
     assert_eq!(texts(&cluster), [""; 0]);
 }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
-use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule};
@@ -54,27 +53,6 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "B03",
-        severity: Severity::Error,
-        title: "log directory is offline",
-        fix: "check the disk and the log of the broker; the replicas in this directory are offline",
-        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, |dir| dir.failure.clone()) },
-    },
-    Check {
-        id: "B04",
-        severity: Severity::Error,
-        title: "log directory is nearly full",
-        fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
-        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, nearly_full) },
-    },
-    Check {
-        id: "B05",
-        severity: Severity::Warning,
-        title: "log directory is filling up",
-        fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",
-        rule: Rule { needs: &[Data::LogDirs], judge: |facts| of_dirs(facts, |dir| fullness(dir, 85, 95)) },
-    },
-    Check {
         id: "B06",
         severity: Severity::Warning,
         title: "brokers support different features",
@@ -111,25 +89,12 @@ pub const CHECKS: &[Check] = &[
     },
 ];
 
-fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> Vec<Symptom> {
+/// Reports the log directories for which `seen` has evidence.
+pub(crate) fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> Vec<Symptom> {
     let dirs =
         facts.nodes.log_dirs.iter().flat_map(|(broker, dirs)| dirs.iter().map(move |dir| (broker, dir)));
     dirs.filter_map(|(broker, dir)| Some(Symptom::of(format!("broker {broker}:{}", dir.path), seen(dir)?)))
         .collect()
-}
-
-/// Formats the free space of a directory that is nearly full.
-pub(crate) fn nearly_full(dir: &Disk) -> Option<String> {
-    fullness(dir, 95, 101)
-}
-
-/// Formats the free space if the usage is at least `from` and less than `to` percent.
-fn fullness(dir: &Disk, from: u64, to: u64) -> Option<String> {
-    let total = dir.total_bytes.and_then(|bytes| u64::try_from(bytes).ok()).filter(|bytes| *bytes > 0)?;
-    let free = dir.usable_bytes.and_then(|bytes| u64::try_from(bytes).ok())?;
-    let used = 100 - (u128::from(free) * 100 / u128::from(total)).min(100);
-    let is_in = used >= u128::from(from) && used < u128::from(to);
-    is_in.then(|| format!("{used}% used, {} free", human_bytes(free)))
 }
 
 fn mixed_versions(facts: &Facts) -> Vec<Symptom> {

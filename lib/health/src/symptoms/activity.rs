@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::{BlockingTransaction, CauseKind, is_rebalancing};
 use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 
 use super::check::{Check, Rule};
-use super::groups::{GROUP_DATA, problems};
+use super::groups::GROUP_DATA;
 use crate::facts::{Data, Facts};
+use crate::is_rebalancing;
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 
 /// Checks of this category.
@@ -74,35 +74,7 @@ pub const CHECKS: &[Check] = &[
             },
         },
     },
-    Check {
-        id: "A05",
-        severity: Severity::Warning,
-        title: "rebalance is stuck",
-        fix: "a member that does not poll delays it until max.poll.interval.ms; see `kr group describe GROUP`",
-        rule: Rule { needs: GROUP_DATA, judge: |facts| problems(facts, CauseKind::StuckRebalance) },
-    },
-    Check {
-        id: "A06",
-        severity: Severity::Error,
-        title: "hanging transaction",
-        fix: "list the blocked groups with `kr txn hung`, and end the transaction with `kr txn hung --abort`",
-        rule: Rule { needs: &[Data::Topics, Data::Transactions], judge: |facts| transactions(facts, true) },
-    },
-    Check {
-        id: "A07",
-        severity: Severity::Warning,
-        title: "open transaction without recent writes",
-        fix: "it is unknown whether it hangs; remove the cause that is named, then run `kr txn hung`",
-        rule: Rule { needs: &[Data::Topics, Data::Transactions], judge: |facts| transactions(facts, false) },
-    },
 ];
-
-fn transactions(facts: &Facts, is_hanging: bool) -> Vec<Symptom> {
-    let symptom = |found: &BlockingTransaction| {
-        Symptom::of(found.topic_partition.to_string(), format!("{}; {}", found.describe(), found.effect()))
-    };
-    facts.transactions.iter().filter(|found| found.is_hanging() == is_hanging).map(symptom).collect()
-}
 
 fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
     let Some(under_way) = &facts.under_way else { return Vec::new() };

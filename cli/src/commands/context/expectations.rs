@@ -1,0 +1,53 @@
+//! Options of `kr context add` and `kr context edit` that say what to expect of groups and topics.
+
+use std::time::Duration;
+
+use clap::Args;
+use kr_text::duration::{parse_with_unit, show_duration};
+use toml_edit::{Array, InlineTable, Item, TableLike, value};
+
+/// Expectations of a context. They add to those that it has.
+#[derive(Debug, Args)]
+pub struct ExpectationArgs {
+    /// Report no problems of these groups; * stands for any text
+    #[arg(long, value_name = "PATTERN")]
+    ignore_group: Vec<String>,
+    /// Report no problems of these topics; * stands for any text
+    #[arg(long, value_name = "PATTERN")]
+    ignore_topic: Vec<String>,
+    /// Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    #[arg(long, value_name = "PATTERN=DURATION", value_parser = parse_limit)]
+    max_lag: Vec<(String, Duration)>,
+}
+
+fn parse_limit(text: &str) -> Result<(String, Duration), String> {
+    let (pattern, allowed) =
+        text.rsplit_once('=').ok_or("expected a group and a duration, such as billing=5m")?;
+    Ok((pattern.to_owned(), parse_with_unit(allowed)?))
+}
+
+impl ExpectationArgs {
+    /// Adds the expectations to the table of a context.
+    pub(super) fn enter(&self, table: &mut dyn TableLike) {
+        add_patterns(table, "ignore_groups", &self.ignore_group);
+        add_patterns(table, "ignore_topics", &self.ignore_topic);
+
+        for (pattern, allowed) in &self.max_lag {
+            let limits = table.entry("max_lag").or_insert_with(|| Item::Value(InlineTable::new().into()));
+            if let Some(limits) = limits.as_table_like_mut() {
+                limits.insert(pattern, value(show_duration(*allowed)));
+            }
+        }
+    }
+}
+
+fn add_patterns(table: &mut dyn TableLike, key: &str, patterns: &[String]) {
+    for pattern in patterns {
+        let list = table.entry(key).or_insert_with(|| value(Array::new()));
+        if let Some(list) = list.as_array_mut()
+            && list.iter().all(|known| known.as_str() != Some(pattern))
+        {
+            list.push(pattern);
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
+
+use kr_text::list::comma_separated;
+use kr_text::local_time::show_rfc3339;
+
+use super::Pulse;
+use crate::commands::prelude::*;
+use crate::rows::cause;
+
+const COLUMNS: usize = 80;
+/// Lines of a terminal with 24, less the next prompt and the line that says what was left out.
+const LINES: usize = 22;
+
+impl Item for Pulse {
+    const KIND: &'static str = "kr.pulse/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        for pulse in items {
+            pulse.write_facts(page);
+            if page.shows_all() {
+                pulse.write_all(page);
+            } else if !pulse.write_what_fits(page) {
+                page.line("see the rest with `kr pulse -o wide`");
+            }
+        }
+    }
+
+    fn name(&self) -> String {
+        self.cluster_id.clone().unwrap_or_default()
+    }
+}
+
+/// Writes a part of the page if `reserved` lines remain free after it. Returns false if they do not.
+fn try_write(page: &mut Page, reserved: usize, write: impl FnOnce(&mut Page)) -> bool {
+    page.write_within(LINES.saturating_sub(reserved), COLUMNS, write)
+}
+
+/// Writes as many of `count` rows as fit. Returns true if all do.
+fn write_rows(page: &mut Page, count: usize, write: impl Fn(&mut Page, usize)) -> bool {
+    let written = (1..=count).rev().find(|rows| try_write(page, 0, |page| write(page, *rows)));
+    written.unwrap_or(0) == count
+}
+
+impl Pulse {
+    fn write_all(&self, page: &mut Page) {
+        cause::write_first(&self.causes, page);
+        self.write_limits(page);
+        self.write_brokers(page);
+        self.write_worst(page, self.worst.len());
+        self.write_events(page, self.events.len());
+    }
+
+    /// Writes the most important parts. Returns true if nothing was left out.
+    fn write_what_fits(&self, page: &mut Page) -> bool {
+        // What was not checked is never left out.
+        self.write_limits(page);
+
+        let mut is_complete = true;
+        for (index, cause) in self.causes.iter().enumerate() {
+            let later_titles = self.causes.len() - index - 1;
+            if is_complete
+                && try_write(page, later_titles, |page| cause::write_all(std::slice::from_ref(cause), page))
+            {
+                continue;
+            }
+            is_complete = false;
+            if index == 0 {
+                page.gap();
+                cause.write_title(page);
+            } else if !try_write(page, 0, |page| cause.write_title(page)) {
+                return false;
+            }
+        }
+
+        is_complete
+            && try_write(page, 0, |page| self.write_brokers(page))
+            && write_rows(page, self.worst.len(), |page, rows| self.write_worst(page, rows))
+            && write_rows(page, self.events.len(), |page, rows| self.write_events(page, rows))
+    }
+
+    /// Writes what the alarms do not cover.
+    fn write_limits(&self, page: &mut Page) {
+        if !self.unchecked.is_empty() || self.ignored.is_some() {
+            page.gap();
+        }
+        for gap in &self.unchecked {
+            page.line(&format!("not checked: {gap}"));
+        }
+        if let Some(ignored) = &self.ignored {
+            page.line(ignored);
+        }
+    }
+
+    fn write_brokers(&self, page: &mut Page) {
+        page.gap();
+        page.table(&self.brokers());
+    }
+
+    fn write_worst(&self, page: &mut Page, rows: usize) {
+        if rows > 0 {
+            page.gap();
+            page.table(&self.worst(rows));
+        }
+    }
+
+    fn write_events(&self, page: &mut Page, rows: usize) {
+        if rows > 0 {
+            page.gap();
+        }
+        for event in &self.events[..rows] {
+            page.line(&format!("{}  {}", show_rfc3339(&event.time), event.text));
+        }
+    }
+
+    fn write_facts(&self, page: &mut Page) {
+        let dash = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
+        let unknown = match self.min_isr_unknown {
+            0 => String::new(),
+            count => format!(" ({count} unknown)"),
+        };
+        let quorum = match (&self.quorum_gap, &self.margin) {
+            (Some(gap), _) => format!("not known: {gap}"),
+            (None, Some(margin)) if margin.can_fail().is_none() => "NO MAJORITY".to_owned(),
+            (None, Some(margin)) => margin.describe(),
+            // A new leader does not know the state of the other controllers yet.
+            (None, None) => "state of the other controllers not known yet".to_owned(),
+        };
+        let lost = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
+        let lost = comma_separated(lost);
+        let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
+            (true, true) => "none".to_owned(),
+            (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
+            (false, _) if self.alarms.len() > 3 => {
+                format!("{}; and {} more", self.alarms[0], self.alarms.len() - 1)
+            }
+            (false, _) => self.alarms.join("; "),
+        };
+        page.fields([
+            ("Alarms", alarms),
+            ("Active controller", dash(self.controller.map(|id| id.to_string()))),
+            ("Controller epoch", dash(self.controller_epoch.map(|epoch| epoch.to_string()))),
+            (
+                "Quorum",
+                if lost.is_empty() { quorum } else { format!("{quorum}; lagging or not responding: {lost}") },
+            ),
+            ("Partitions", self.partitions.to_string()),
+            ("Under-replicated", self.under_replicated.to_string()),
+            ("Below min ISR", format!("{}{unknown}", self.under_min_isr)),
+            ("Offline", self.offline.to_string()),
+            ("Not on preferred leader", self.not_preferred.to_string()),
+            ("Being reassigned", dash(self.moving.map(|count| count.to_string()))),
+        ]);
+    }
+
+    fn brokers(&self) -> Table {
+        Table::of_items(
+            &self.brokers,
+            &[
+                ("BROKER", |row| Cell::number(row.id)),
+                ("STATE", |row| match (row.fenced, row.silent) {
+                    (true, _) => Cell::text("fenced").styled(TextStyle::Bad),
+                    (false, true) => Cell::text("silent").styled(TextStyle::Bad),
+                    (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
+                    (false, false) => Cell::text("up").styled(TextStyle::Good),
+                }),
+                ("LEADERS|LEADS", |row| Cell::number(row.leads)),
+                ("REPLICAS", |row| Cell::number(row.replicas)),
+                ("OUT OF SYNC|NOT IN ISR", |row| Cell::number(row.lagging)),
+                ("METADATA LAG", |row| Cell::maybe(row.metadata_lag)),
+            ],
+        )
+    }
+
+    fn worst(&self, rows: usize) -> Table {
+        Table::of_items(
+            &self.worst[..rows],
+            &[
+                ("TOPIC", |row| Cell::text(&row.topic)),
+                ("PARTITION", |row| Cell::number(row.partition)),
+                ("LEADER", |row| Cell::maybe(row.leader)),
+                ("EPOCH", |row| Cell::maybe(row.epoch)),
+                ("ISR", |row| Cell::text(comma_separated(&row.isr))),
+                ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
+                ("MIN ISR", |row| Cell::maybe(row.min_isr)),
+                ("STATE", |row| {
+                    Cell::text(row.state).styled(if row.state == "under-replicated" {
+                        TextStyle::Warning
+                    } else {
+                        TextStyle::Bad
+                    })
+                }),
+            ],
+        )
+    }
+}

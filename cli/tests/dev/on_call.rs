@@ -1,0 +1,97 @@
+//! Tests of the advice of the diagnosis, of what it does not call an alarm, and of the expectations of a context.
+
+use super::diagnosis::until_printed;
+use super::{User, text, words};
+
+/// Returns the entry of a cause in the output of `kr doctor` or `kr explain`.
+fn entry<'a>(printed: &'a str, title: &str) -> &'a str {
+    printed.split("\n\n").find(|entry| entry.contains(title)).unwrap_or_else(|| panic!("{printed}"))
+}
+
+#[test]
+fn forgotten_group_is_a_note_and_its_advice_moves_only_the_lost_offset() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic events:1 --topic invoices:1"));
+    user.produce("events", 0..10);
+    user.produce("invoices", 0..10);
+    user.done(&words("group reset ingest --topic events --topic invoices --to latest --yes"));
+    user.produce("events", 10..20);
+    user.done(&words("topic trim events --to 15 --yes"));
+
+    let explained = user.done(&words("explain ingest"));
+    let note = entry(&explained, "INFO  group ingest has lost records");
+    let advice = note.split('`').nth(1).unwrap().strip_prefix("kr ").unwrap().replace("--dry-run", "--yes");
+    user.done(&words(&advice));
+
+    let committed = user.done(&words("offset list --group ingest --columns committed --no-headers"));
+    assert_eq!(committed.split_whitespace().collect::<Vec<_>>(), ["15", "10"]);
+}
+
+#[test]
+fn context_sets_the_allowed_lag_and_ignores_groups() {
+    let user = User::new();
+    let up = user.item(&words("dev up -d --port 0 -n 1 --topic orders:1"));
+    user.produce_with(&["orders", "-T", "-1h"], 0..10);
+    user.done(&words("group create billing --topic orders --to earliest"));
+    user.done(&words(&format!(
+        "context add ops -b {} --max-lag bill*=2h",
+        up["bootstrap_servers"].as_str().unwrap()
+    )));
+    user.done(&words("explain billing -c ops"));
+
+    user.done(&words("context edit ops --max-lag billing=5m"));
+    for line in ["doctor", "pulse", "explain billing"] {
+        until_printed(&user, &format!("{line} -c ops"), "WARNING  group billing has stopped");
+    }
+
+    user.done(&words("context edit ops --ignore-group bill*"));
+    for line in ["doctor", "pulse", "explain"] {
+        let printed = until_printed(&user, &format!("{line} -c ops"), "the context ignores 1 group");
+        assert!(!printed.contains("group billing"), "{printed}");
+    }
+    user.done(&words("group explain billing -c ops --between 1s"));
+}
+
+#[test]
+fn dead_broker_fits_a_small_terminal_and_a_new_topic_warns_of_it() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 --topic orders:30:3"));
+    user.done(&words("dev kill 3 --wait"));
+
+    let printed = until_printed(&user, "pulse", "start an empty broker with the same id");
+    assert!(printed.lines().map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() < 24, "{printed}");
+    assert!(user.done(&words("pulse -o wide")).contains("under-replicated\n"));
+
+    let warnings = |line| text(&user.kr(&words(line)).stderr);
+    assert!(warnings("topic create wide -r 3 --dry-run").contains("broker 3"));
+    assert!(!warnings("topic create narrow -r 2 --dry-run").contains("broker 3"));
+}
+
+#[test]
+fn election_warns_if_the_new_leader_does_not_answer() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 --set auto.leader.rebalance.enable=false"));
+    user.done(&words("topic create orders --assign 2:1:3"));
+    user.done(&words("dev restart 2"));
+    user.done(&words("wait --for isr-full --timeout 2m"));
+    let elect = "partition leaders elect --preferred --all --dry-run";
+    assert!(!text(&user.kr(&words(elect)).stderr).contains("does not answer"));
+
+    user.done(&words("dev fault add --node 2 --from kr --close before"));
+    until_printed(&user, elect, "and becomes the leader of 1 partition");
+}
+
+#[test]
+fn broker_that_keeps_failing_is_an_alarm_while_it_works() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 --roles separate --topic orders:3:3"));
+    for _ in 0..3 {
+        user.done(&words("dev kill 3 --wait"));
+        user.done(&words("dev start 3"));
+        user.done(&words("wait --for isr-full --timeout 2m"));
+    }
+
+    for line in ["doctor", "pulse", "explain 3"] {
+        until_printed(&user, line, "WARNING  broker 3 keeps failing and returning");
+    }
+}

@@ -1,0 +1,165 @@
+//! Finds the problems of a group by comparing observations of it. Each finding has its evidence. Pure.
+
+use kr_text::count::counted;
+
+use crate::group::finding::{FindingId, GroupFinding, names, note};
+use crate::group::progress::{commits_rarely, left_behind};
+use crate::group::rebalance::{members_changed, rebalancing, reconciling};
+use crate::group::{GroupEvidence, GroupVerdict, quota};
+use crate::problems::{
+    blocked_group, expiring_records, lost_records, rebalance_loop, slow_group, stopped_group, stuck_group,
+};
+
+/// Rules in the order of their findings.
+const RULES: &[fn(&GroupEvidence) -> Option<GroupFinding>] = &[
+    stopped_group::find,
+    stuck_group::not_ready,
+    lost_records::find,
+    rebalance_loop::find,
+    rebalancing,
+    members_changed,
+    reconciling,
+    stuck_group::no_leader,
+    unreadable,
+    hidden_topics,
+    expiring_records::find,
+    stuck_group::unassigned,
+    blocked_group::find,
+    stuck_group::find,
+    slow_group::find,
+    slow_group::behind,
+    quota::find,
+    commits_rarely,
+    abandoned_topics,
+    never_committed,
+    idle_members,
+];
+
+/// Findings for which a single observation is too little, because healthy groups show the same for a moment.
+const NEED_COMPARISON: &[FindingId] = &[
+    FindingId::NoMembers,
+    FindingId::NotReady,
+    FindingId::Reconciling,
+    FindingId::Blocked,
+    FindingId::Expiring,
+];
+/// Findings about rebalances.
+const REBALANCES: &[FindingId] =
+    &[FindingId::RebalanceLoop, FindingId::Rebalancing, FindingId::MembersChanged, FindingId::Reconciling];
+/// Findings that follow from a rebalance loop, and that would blame its healthy members.
+const EFFECTS_OF_LOOP: &[FindingId] = &[
+    FindingId::Rebalancing,
+    FindingId::MembersChanged,
+    FindingId::Reconciling,
+    FindingId::Stuck,
+    FindingId::Slow,
+];
+
+impl GroupEvidence {
+    /// Derives all findings, problems first.
+    pub fn findings(&self) -> Vec<GroupFinding> {
+        let mut found: Vec<GroupFinding> = RULES.iter().filter_map(|rule| rule(self)).collect();
+        if self.is_provisional {
+            found.retain(|finding| !NEED_COMPARISON.contains(&finding.id));
+        }
+
+        let has = |id| found.iter().any(|finding| finding.id == id);
+        if has(FindingId::Stuck) && !left_behind(self).is_empty() {
+            // Consumers that crash on a record come and go.
+            for finding in &mut found {
+                finding.is_problem &= finding.id != FindingId::NoMembers && !REBALANCES.contains(&finding.id);
+            }
+        } else if has(FindingId::RebalanceLoop) {
+            found.retain(|finding| !EFFECTS_OF_LOOP.contains(&finding.id));
+        }
+
+        found.sort_by_key(|finding| !finding.is_problem);
+        found
+    }
+
+    /// Returns the verdict that follows from the findings.
+    pub fn verdict(&self, findings: &[GroupFinding]) -> GroupVerdict {
+        use FindingId::*;
+
+        let has = |ids: &[FindingId]| {
+            findings.iter().any(|finding| finding.is_problem && ids.contains(&finding.id))
+        };
+        let is_caught_up = self.second.total().exact() == Some(0);
+        match () {
+            () if has(&[NoMembers]) => GroupVerdict::Dead,
+            () if has(REBALANCES) => GroupVerdict::Rebalancing,
+            () if has(&[Blocked]) => GroupVerdict::Blocked,
+            () if has(&[Stuck, NoLeader, OutOfRange, Unassigned, NotReady]) => GroupVerdict::Stuck,
+            () if has(&[Slow, Expiring]) => GroupVerdict::Slow,
+            () if self.is_provisional && !is_caught_up => GroupVerdict::Measuring,
+            () if !self.unreadable.is_empty() || self.hidden.is_some() => GroupVerdict::Unknown,
+            () if self.second.group.members.is_empty() && !self.has_committed() => GroupVerdict::Empty,
+            () if is_caught_up => GroupVerdict::CaughtUp,
+            () => GroupVerdict::Working,
+        }
+    }
+}
+
+fn unreadable(case: &GroupEvidence) -> Option<GroupFinding> {
+    note(
+        FindingId::Unreadable,
+        format!("the lag in {} is unknown", counted(case.unreadable.len(), "partition")),
+        case.unreadable.iter().map(|(partition, why)| format!("{partition}: {why}")).collect(),
+        "the members may still be able to read them",
+    )
+}
+
+fn hidden_topics(case: &GroupEvidence) -> Option<GroupFinding> {
+    note(
+        FindingId::HiddenTopics,
+        "the group may read topics that this user cannot see",
+        case.hidden.iter().cloned().collect(),
+        "the findings cover only the visible topics",
+    )
+}
+
+fn abandoned_topics(case: &GroupEvidence) -> Option<GroupFinding> {
+    let topics: Vec<String> = case.abandoned_topics().into_iter().map(str::to_owned).collect();
+    note(
+        FindingId::AbandonedTopics,
+        format!("the group no longer reads {}", counted(topics.len(), "topic")),
+        topics,
+        "their lag counts until you delete the offsets with `kr offset delete GROUP --topic TOPIC`",
+    )
+}
+
+fn never_committed(case: &GroupEvidence) -> Option<GroupFinding> {
+    let observation = &case.second;
+    let owners = observation.assigned();
+    let silent = observation.positions.iter().filter(|(_, position)| position.committed.is_none());
+    let with_records = silent.filter_map(|(partition, position)| {
+        let records = position.log.end? - position.log.start?;
+        let member =
+            owners.get(partition).map(|owners| format!(", read by {}", names(owners))).unwrap_or_default();
+        (records > 0)
+            .then(|| format!("{partition}: no committed offset, {}{member}", counted(records, "record")))
+    });
+    let evidence: Vec<String> = with_records.collect();
+    note(
+        FindingId::NeverCommitted,
+        format!("no committed offset for {} with records", counted(evidence.len(), "partition")),
+        evidence,
+        "the group starts at the position set by auto.offset.reset; the lag is unknown until it commits",
+    )
+}
+
+fn idle_members(case: &GroupEvidence) -> Option<GroupFinding> {
+    let observation = &case.second;
+    let members = observation.group.members.iter();
+    let idle = members.filter(|member| member.assignment.as_ref().is_some_and(Vec::is_empty));
+    let evidence: Vec<String> = idle.map(|member| format!("{} ({})", member.describe(), member.id)).collect();
+    if !observation.is_settled() {
+        return None;
+    }
+    note(
+        FindingId::IdleMembers,
+        format!("{} without partitions", counted(evidence.len(), "member")),
+        evidence,
+        "members beyond the number of partitions stay idle",
+    )
+}

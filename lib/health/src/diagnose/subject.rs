@@ -1,0 +1,93 @@
+//! Restricts causes to the object that a user asks about.
+
+use kr_client::cluster_view::Topic;
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
+
+use super::diagnose;
+use crate::cause::{Cause, Effects, Subject};
+use crate::facts::{Data, Facts};
+
+/// Returns those of a cluster's `causes` that concern an object. Their effects and their advice cover only that object.
+pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Cause> {
+    let concerning: Vec<Cause> = causes.iter().filter(|cause| cause.concerns(subject)).cloned().collect();
+    if concerning.is_empty() || matches!(subject, Subject::Node(_)) {
+        return concerning;
+    }
+
+    // Only the whole cluster tells a slow link from a slow broker, so the object alone decides no cause.
+    let alone = diagnose(&facts_of(subject, facts));
+    let restrict = |cause: Cause| {
+        let same_kind = || alone.iter().filter(|own| own.kind == cause.kind);
+        let own = same_kind().find(|own| own.target == cause.target).or_else(|| {
+            // The target of a hanging transaction is the first of all.
+            same_kind().find(|own| own.scope.nodes.is_empty() && !own.kind.is_of_group())
+        });
+        match own {
+            Some(own) => Cause { severity: cause.severity, ..own.clone() },
+            None => Cause { effects: Effects::default(), ..cause },
+        }
+    };
+    concerning.into_iter().map(restrict).collect()
+}
+
+/// Returns the facts about the nodes, and about the partitions and groups that belong to an object.
+fn facts_of(subject: &Subject, facts: &Facts) -> Facts {
+    let mut groups = facts.groups.clone();
+    let mut unread_groups = facts.unread_groups.clone();
+    let named = |name: &str| facts.topics.iter().find(|topic| topic.name == name).cloned();
+
+    let topics: Vec<Topic> = match subject {
+        Subject::Node(_) => facts.topics.clone(),
+        Subject::Topic(name) => named(name).into_iter().collect(),
+        Subject::Partition(wanted) => {
+            let mut topic = named(&wanted.topic);
+            if let Some(topic) = &mut topic {
+                topic.partitions.retain(|partition| partition.id == wanted.partition);
+            }
+            topic.into_iter().collect()
+        }
+        Subject::Group(id) => {
+            groups.retain(|group| group.id == *id);
+            unread_groups.retain(|group| group == id);
+            let read = groups.iter().flat_map(|group| &group.topics).map(|read| &*read.topic);
+            read.chain([CONSUMER_OFFSETS]).filter_map(named).collect()
+        }
+    };
+
+    let mut own = facts.with_topics(topics);
+    // The offsets topic is missing only from this selection.
+    own.unknown.insert(Data::Topics);
+    Facts { groups, unread_groups, ..own }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_client::admin::TopicPartition;
+    use kr_wire::ids::PartitionId;
+
+    use super::*;
+    use crate::checks::tests::{healthy, partition};
+    use crate::diagnose::tests::fence;
+    use crate::nodes::Process;
+
+    #[test]
+    fn effects_and_advice_cover_only_the_object() {
+        let mut facts = healthy();
+        let cache = Topic {
+            name: "cache".to_owned(),
+            partitions: vec![partition(0, &[3])],
+            ..facts.topics[1].clone()
+        };
+        facts.topics.push(cache);
+        fence(&mut facts, 3, Process::Down);
+        let all = diagnose(&facts);
+        assert!(all[0].next.concat().contains("cache-0"));
+
+        let of_topic = causes_of(&Subject::Topic("orders".into()), &facts, &all).remove(0);
+        assert_eq!(of_topic.summary(), "broker 3 is down: 3 partitions under-replicated");
+        assert!(!of_topic.next.concat().contains("cache"), "{of_topic:?}");
+
+        let first = Subject::Partition(TopicPartition::new("orders", PartitionId(0)));
+        assert_eq!(causes_of(&first, &facts, &all)[0].effects.under_replicated, 1);
+    }
+}

@@ -1,0 +1,77 @@
+//! Recent events in a cluster.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use kr_client::admin::TopicPartition;
+use kr_wire::ids::NodeId;
+
+/// Time that a broker may take to shut down, and to catch up after its return.
+const RESTART_TAKES: Duration = Duration::from_secs(120);
+
+/// Recent events in a cluster.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// Partitions of the unclean elections of the last hour, newest first.
+    pub unclean_elections: Vec<TopicPartition>,
+    /// Number of controller changes in [`Self::WINDOW`].
+    pub controller_changes: usize,
+    /// True if the controller was elected so recently that not every voter can have fetched from it.
+    pub is_controller_new: bool,
+    /// Brokers that are fenced after a controlled shutdown.
+    pub shut_down: BTreeSet<NodeId>,
+    /// Events of brokers in [`Self::WINDOW`]. Those of one broker are in chronological order.
+    pub broker_events: Vec<BrokerEvent>,
+}
+
+/// Change of a broker's registration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BrokerEvent {
+    /// Id of the broker.
+    pub broker: NodeId,
+    /// New state.
+    pub step: BrokerStep,
+    /// Time since the change.
+    pub age: Duration,
+}
+
+/// State that a broker enters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BrokerStep {
+    /// It has begun a controlled shutdown.
+    ShuttingDown,
+    /// The controller has taken it out of service.
+    Fenced,
+    /// It is in service again.
+    Unfenced,
+}
+
+impl History {
+    /// Period in which repeated events are counted.
+    pub const WINDOW: Duration = Duration::from_secs(600);
+
+    fn events_of(&self, id: NodeId) -> Vec<BrokerEvent> {
+        self.broker_events.iter().copied().filter(|event| event.broker == id).collect()
+    }
+
+    /// Counts how often a broker was fenced while it was in service, and not shutting down.
+    pub(crate) fn unplanned_fencings(&self, id: NodeId) -> usize {
+        let mut previous = BrokerStep::Unfenced;
+        let mut count = 0;
+        for event in self.events_of(id) {
+            count += usize::from(event.step == BrokerStep::Fenced && previous == BrokerStep::Unfenced);
+            previous = event.step;
+        }
+        count
+    }
+
+    /// Returns true if a broker has just begun a controlled shutdown, or has just returned from one.
+    pub(crate) fn is_restarting(&self, id: NodeId) -> bool {
+        use BrokerStep::{Fenced, ShuttingDown, Unfenced};
+
+        let events = self.events_of(id);
+        let steps: Vec<BrokerStep> = events.iter().map(|event| event.step).collect();
+        let is_recent = events.last().is_some_and(|last| last.age < RESTART_TAKES);
+        is_recent && matches!(steps[..], [.., ShuttingDown] | [.., ShuttingDown, Fenced, Unfenced])
+    }
+}

@@ -1,0 +1,81 @@
+//! A group rebalances again and again. `group/churn.rs` counts the rounds.
+
+use kr_kafka::finding::Severity;
+
+use super::declaration::{GroupRule, Harm, Problem};
+use crate::group::finding::problem;
+use crate::group::{FindingId, GroupEvidence, GroupFinding};
+use crate::kind::CauseKind;
+use crate::symptoms::check::{Check, Rule};
+use crate::symptoms::groups::{GROUP_DATA, problems};
+
+pub(super) const PROBLEM: Problem = Problem::of_group(
+    215,
+    &[CHECK.id],
+    GroupRule {
+        findings: &[FindingId::RebalanceLoop],
+        is_alarm,
+        title: |name, _| format!("{name} is in a rebalance loop"),
+    },
+);
+
+pub(crate) const CHECK: Check = Check {
+    id: "G04",
+    severity: Severity::Warning,
+    title: "group is in a rebalance loop",
+    fix: "look in the logs of its clients for crashes, and for polls that exceed max.poll.interval.ms",
+    rule: Rule { needs: GROUP_DATA, judge: |facts| problems(facts, CauseKind::RebalanceLoop) },
+};
+
+/// An autoscaler also adds and removes members, but minutes apart, and the group keeps up meanwhile.
+fn is_alarm(harm: &Harm<'_>) -> bool {
+    harm.case.second.times.churn.is_fast() || harm.is_overdue()
+}
+
+pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
+    let evidence = case.second.times.churn.describe_loop(case.second.at_ms)?;
+    let advice = format!(
+        "look in the logs of the clients for crashes, and for polls that exceed max.poll.interval.ms; `kr group describe {}` lists them",
+        case.operand()
+    );
+    problem(FindingId::RebalanceLoop, "the group is in a rebalance loop", vec![evidence], advice)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::group::scenarios::*;
+
+    #[test]
+    fn only_members_that_keep_being_replaced_make_a_loop() {
+        for (what, steps, interval_s, commits, is_loop) in [
+            ("crashes", "ha,hb,hc", 2, true, true),
+            ("slow polls", "ha,h,hb,h,hc,h", 150, true, true),
+            ("only member never commits", "a,,b,,c", 5, false, true),
+            ("repaired", "ha,hb,hc,hc,hc,hc,hc", 10, true, false),
+            ("deployment", "abc,bc,bcx,cx,cxy,xy,xyz", 2, true, false),
+            ("deployment that starts new members first", "ab,abx,bx,bxy,xy", 2, true, false),
+            ("deployment and rollback", "ab,bx,xy,yc,cd", 30, true, false),
+            ("batch job", "ab,b,,cd,d,,ef,f", 2, true, false),
+        ] {
+            let problem = with_members(steps, interval_s, commits).problem;
+            assert_eq!(
+                problem.is_some_and(|problem| problem.kind == CauseKind::RebalanceLoop),
+                is_loop,
+                "{what}"
+            );
+        }
+        let evidence = with_members("ha,hb,hc", 2, true).problem.unwrap().evidence;
+        assert_eq!(evidence, ["client-b at /10.0.0.1 keeps leaving and joining: at least 2 times"]);
+    }
+
+    #[test]
+    fn slow_loop_is_an_alarm_only_if_records_wait() {
+        let is_alarm = |interval_s, commits| {
+            with_members("ha,h,hb,h,hc,h", interval_s, commits).problem.unwrap().is_alarm
+        };
+        assert!(!is_alarm(45, true), "autoscaler");
+        assert!(is_alarm(45, false), "no commits");
+        assert!(is_alarm(17, true), "crashes");
+    }
+}

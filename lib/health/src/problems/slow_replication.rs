@@ -1,0 +1,153 @@
+//! Followers lag although their brokers run. The pattern of the lagging links tells a link from a broker.
+
+use std::collections::BTreeSet;
+
+use kr_kafka::finding::Severity;
+use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
+
+use super::declaration::Problem;
+use crate::cause::Cause;
+use crate::facts::Facts;
+use crate::kind::CauseKind;
+use crate::links::{Explained, Links};
+
+pub(super) const LINK: Problem = Problem::of_cluster(150, &[]);
+pub(super) const BROKER: Problem = Problem::of_cluster(160, &[]);
+
+/// Broker with the others to which its replication lags.
+struct Suspect {
+    id: NodeId,
+    /// Leaders behind which it lags.
+    leaders: BTreeSet<NodeId>,
+    /// Followers that lag behind it.
+    followers: BTreeSet<NodeId>,
+}
+
+impl Suspect {
+    fn of(id: NodeId, links: &Links<'_>) -> Self {
+        let lagging = || links.lagging.keys();
+        Self {
+            id,
+            leaders: lagging().filter(|link| link.follower == id).map(|link| link.leader).collect(),
+            followers: lagging().filter(|link| link.leader == id).map(|link| link.follower).collect(),
+        }
+    }
+
+    fn peers(&self) -> BTreeSet<NodeId> {
+        &self.leaders | &self.followers
+    }
+
+    fn evidence(&self) -> Vec<String> {
+        let mut evidence = Vec::new();
+        if !self.leaders.is_empty() {
+            evidence.push(format!(
+                "broker {} is out of sync where the leader is {}",
+                self.id,
+                comma_separated(&self.leaders)
+            ));
+        }
+        if !self.followers.is_empty() {
+            evidence.push(format!("where it leads, the ISR lacks {}", comma_separated(&self.followers)));
+        }
+        evidence
+    }
+}
+
+/// Blames the broker that has trouble with the most others, or the link if it has trouble with only one.
+pub(crate) fn find(links: &Links<'_>) -> Option<Explained> {
+    let brokers: BTreeSet<NodeId> =
+        links.lagging.keys().flat_map(|link| [link.follower, link.leader]).collect();
+    let suspects = brokers.into_iter().rev().map(|id| Suspect::of(id, links));
+    let suspect = suspects.max_by_key(|suspect| (suspect.peers().len(), suspect.leaders.len()))?;
+
+    let id = suspect.id;
+    let peers = suspect.peers();
+    let follows_others =
+        links.in_sync.iter().any(|link| link.follower == id && !peers.contains(&link.leader));
+    let cause = match Vec::from_iter(peers)[..] {
+        [peer] if follows_others || !suspect.followers.is_empty() => slow_link(&suspect, peer),
+        _ => slow_broker(&suspect),
+    };
+    Some(links.explain(cause.on([id]), |link| link.follower == id || link.leader == id))
+}
+
+fn slow_link(suspect: &Suspect, peer: NodeId) -> Cause {
+    let low = suspect.id.min(peer);
+    let high = suspect.id.max(peer);
+    let title = format!("the link between brokers {low} and {high} is slow or broken");
+
+    let mut evidence = suspect.evidence();
+    if suspect.followers.is_empty() {
+        evidence.push(format!(
+            "broker {} may also still be catching up, or have a slow disk or fetcher",
+            suspect.id
+        ));
+    }
+    Cause::new(CauseKind::SlowLink, format!("brokers {low},{high}"), title)
+        .because(evidence)
+        .then("check the network between them")
+        .on([peer])
+}
+
+fn slow_broker(suspect: &Suspect) -> Cause {
+    let name = format!("broker {}", suspect.id);
+    let (title, possible) = if suspect.followers.is_empty() {
+        (
+            format!("{name} does not keep up with its leaders"),
+            "it catches up after a restart, or its disks or its network links are slow",
+        )
+    } else if suspect.leaders.is_empty() {
+        (
+            format!("followers do not keep up with {name}"),
+            "its disks or its network links are slow, or it receives too many records",
+        )
+    } else {
+        (format!("the network of {name} is slow or broken"), "the broker may also be overloaded")
+    };
+    Cause::new(CauseKind::SlowBroker, name, title).because(suspect.evidence()).because([possible.to_owned()])
+}
+
+/// Turns the cause into a note if a clean restart explains it, and no partition rejects writes.
+pub(crate) fn excuse_restart(facts: &Facts, cause: Cause) -> Cause {
+    let restarting = cause.scope.nodes.iter().find(|id| facts.history.is_restarting(**id));
+    match restarting {
+        Some(id) if cause.kind != CauseKind::Throttle && cause.severity == Severity::Warning => {
+            Cause { title: format!("broker {id} is being restarted"), evidence: Vec::new(), ..cause }.noted()
+        }
+        _ => cause,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::BrokerStep::{Fenced, ShuttingDown, Unfenced};
+    use crate::diagnose;
+    use crate::diagnose::tests::{lagging, steps_of_broker_3, titles};
+
+    #[test]
+    fn pattern_of_lagging_followers_tells_a_link_from_a_broker() {
+        for (links, title) in [
+            (&[(2, 3), (3, 2)][..], "the link between brokers 2 and 3 is slow or broken"),
+            (&[(3, 1), (3, 2)], "broker 3 does not keep up with its leaders"),
+            (&[(1, 3), (2, 3)], "followers do not keep up with broker 3"),
+            (&[(1, 3), (2, 3), (3, 1), (3, 2)], "the network of broker 3 is slow or broken"),
+        ] {
+            assert_eq!(titles(&lagging(links)), [title]);
+        }
+        assert!(diagnose(&lagging(&[(3, 2)]))[0].evidence.concat().contains("broker 3 may also"));
+    }
+
+    #[test]
+    fn broker_that_lags_around_a_clean_restart_is_no_alarm() {
+        for (steps, is_alarm) in [
+            (&[ShuttingDown][..], false),
+            (&[ShuttingDown, Fenced, Unfenced], false),
+            (&[Fenced, Unfenced], true),
+        ] {
+            let facts = Facts { history: steps_of_broker_3(steps), ..lagging(&[(3, 1), (3, 2)]) };
+            assert_eq!(diagnose(&facts)[0].is_alarm(), is_alarm, "{steps:?}");
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! A group makes no progress in a partition.
+//!
+//! If it stands still in all of them, it may only commit rarely. Its other partitions, its habits or a quota must then
+//! show that something is wrong.
+
+use std::collections::BTreeSet;
+
+use kr_client::admin::{GroupMember, TopicPartition};
+use kr_kafka::finding::Severity;
+use kr_text::count::counted;
+use kr_text::shell::option;
+
+use super::declaration::{GroupRule, Harm, Problem};
+use crate::group::finding::{note, problem};
+use crate::group::progress::{StalledPartition, keeps_committing, left_behind, stalled_partitions};
+use crate::group::quota::{ReadQuota, possible_quota};
+use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, Habits, Since};
+use crate::kind::CauseKind;
+use crate::symptoms::check::{Check, Rule};
+use crate::symptoms::groups::{LAG_DATA, problems};
+
+pub(super) const PROBLEM: Problem = Problem::of_group(
+    260,
+    &[CHECK.id],
+    GroupRule {
+        findings: &[FindingId::Stuck, FindingId::NoLeader, FindingId::Unassigned, FindingId::NotReady],
+        is_alarm,
+        title,
+    },
+);
+
+pub(crate) const CHECK: Check = Check {
+    id: "G01",
+    severity: Severity::Warning,
+    title: "group makes no progress",
+    fix: "a member hangs, fails on the same record, is limited or commits rarely; see `kr group explain GROUP`",
+    rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::StuckGroup) },
+};
+
+fn is_alarm(harm: &Harm<'_>) -> bool {
+    let rules_out_rare_commits = harm.finding.reason.is_some()
+        || harm.case.habits.knows_commit_interval()
+        || harm.waited_ms >= Some(Habits::RAREST_COMMITS_MS);
+    harm.is_overdue() && rules_out_rare_commits
+}
+
+fn title(name: &str, problem: &GroupProblem) -> String {
+    match (problem.is_alarm, &problem.reason) {
+        (true, None) => format!("no progress in {name}"),
+        (true, Some(reason)) => format!("no progress in {name}: {reason}"),
+        (false, None) => format!("{name} is stuck, or commits rarely"),
+        (false, Some(reason)) => format!("{name} leaves records unread: {reason}"),
+    }
+}
+
+/// Finds partitions in which the group makes no progress although it has nothing else to do.
+pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
+    let mut stalled = stalled_partitions(case);
+    stalled.retain(|stalled| !stalled.is_waiting);
+    if stalled.is_empty() {
+        return None;
+    }
+
+    let what =
+        format!("{}: no progress for {}", counted(stalled.len(), "partition"), watched_for(case, &stalled));
+    let mut evidence: Vec<String> = stalled.iter().map(|stalled| stalled.describe(case)).collect();
+    let owners: Vec<&GroupMember> = stalled.iter().flat_map(|stalled| stalled.owners.clone()).collect();
+
+    let left_behind = left_behind(case);
+    let (reason, advice) = if let Some(quota) = ReadQuota::explaining(case, &owners) {
+        evidence.insert(0, quota.evidence());
+        (Some(quota.reason()), ReadQuota::advice())
+    } else if let Some(first) = stalled.iter().find(|stalled| left_behind.contains(stalled.partition)) {
+        let more = if left_behind.len() > 1 {
+            format!(" and {} more", left_behind.len() - 1)
+        } else {
+            String::new()
+        };
+        (Some(format!("it leaves {}{more} behind", first.partition)), advice_for(case, first))
+    } else {
+        evidence.splice(1..1, possible_quota(case, &owners));
+        let advice = format!(
+            "it commits rarely, hangs, fails on its next record, or may no longer read the topic: look in its log, and at `kr group peek {}`",
+            case.operand()
+        );
+        (None, advice)
+    };
+    Some(problem(FindingId::Stuck, what, evidence, advice)?.because(reason).blaming(owners))
+}
+
+/// Describes how long the partitions have stood still. A screen has often watched them for longer than the compared
+/// observations cover.
+fn watched_for(case: &GroupEvidence, stalled: &[StalledPartition<'_>]) -> String {
+    let waiting_since_ms = |stalled: &StalledPartition<'_>| {
+        let times = case.second.times.partitions.get(stalled.partition)?;
+        Some(times.committed.at_ms.max(times.unread?.at_ms))
+    };
+    let at_ms = stalled.iter().filter_map(waiting_since_ms).fold(case.oldest().at_ms, i64::min);
+    Since { at_ms, is_exact: false }.describe(case.second.at_ms)
+}
+
+/// Returns the advice for a partition that is left behind. Its next record is suspect only if the same member gets on
+/// elsewhere, or if members come and go.
+fn advice_for(case: &GroupEvidence, stalled: &StalledPartition<'_>) -> String {
+    let seen = &case.second;
+    let partition = stalled.partition;
+    let selection = format!(
+        "{} {}",
+        case.operand(),
+        option("--topic", &format!("{}:{}", partition.topic, partition.partition))
+    );
+
+    let mut others = stalled.owners.iter().flat_map(|owner| owner.assignment.iter().flatten());
+    let is_record_suspect =
+        others.any(|other| keeps_committing(case, other)) || seen.times.churn.is_recent(seen.at_ms);
+    match seen.committed(partition) {
+        Some(offset) if is_record_suspect => format!(
+            "its consumers probably fail on the next record: `kr group peek {selection}`; to skip it, stop them and run `kr group reset {selection} --to offset:{}`",
+            offset + 1
+        ),
+        _ => format!(
+            "its consumer is missing, hangs, or fails on the next record: look in its log, and at `kr group peek {selection}`"
+        ),
+    }
+}
+
+pub(crate) fn not_ready(case: &GroupEvidence) -> Option<GroupFinding> {
+    let is_waiting = case.observations().all(|observation| observation.group.state == "NotReady");
+    problem(
+        FindingId::NotReady,
+        "the group is not ready to assign its tasks",
+        is_waiting.then(|| "state NotReady".to_owned()).into_iter().collect(),
+        "a source topic or an internal topic is missing or has the wrong number of partitions; see `kr topic list`",
+    )
+.map(|found| found.because(Some("it waits for its topics".to_owned())))
+}
+
+pub(crate) fn no_leader(case: &GroupEvidence) -> Option<GroupFinding> {
+    let observation = &case.second;
+    let lost = observation.positions.iter().filter(|(_, position)| position.log.end.is_none());
+    let lost = lost.filter(|(partition, _)| !case.unreadable.contains_key(partition));
+    let evidence: Vec<String> =
+        lost.map(|(partition, _)| format!("{partition}: log end offset unknown")).collect();
+
+    problem(
+        FindingId::NoLeader,
+        format!("{} cannot be read", counted(evidence.len(), "partition")),
+        evidence,
+        "the partition has no leader, or the topic was deleted; see `kr partition explain`",
+    )
+    .map(|found| found.because(Some("a partition cannot be read".to_owned())))
+}
+
+/// Finds partitions that nobody reads, such as those that were added later.
+pub(crate) fn unassigned(case: &GroupEvidence) -> Option<GroupFinding> {
+    let seen = &case.second;
+    if seen.group.members.is_empty() {
+        return overlooked(case);
+    }
+    // If the assignment of one member is unknown, it may contain the partition.
+    let is_known = seen.group.members.iter().all(|member| member.assignment.is_some());
+    if !is_known || !seen.is_settled() || !case.first.is_settled() {
+        return None;
+    }
+
+    let owners = seen.assigned();
+    let unassigned = case.subscribed.values().flatten().filter(|partition| !owners.contains_key(partition));
+    let evidence: Vec<String> = unassigned.map(|partition| format!("{partition} is not assigned")).collect();
+
+    let partitions = counted(evidence.len(), "partition");
+    let advice = format!(
+        "members rebalance after they discover new partitions (metadata.max.age.ms); otherwise check the assignor with `kr group describe {}`",
+        case.operand()
+    );
+    let found = problem(
+        FindingId::Unassigned,
+        format!("{partitions} of the subscribed topics have no member"),
+        evidence,
+        advice,
+    )?;
+    Some(found.because(Some(format!("nobody reads {partitions}"))))
+}
+
+/// Notes the partitions that consumers leave out when they assign partitions themselves. That can be intended.
+fn overlooked(case: &GroupEvidence) -> Option<GroupFinding> {
+    let seen = &case.second;
+    let read = seen.positions.keys().filter(|partition| keeps_committing(case, partition));
+    let topics: BTreeSet<&str> = read.map(|partition| &*partition.topic).collect();
+
+    let is_overlooked = |partition: &&TopicPartition| {
+        let log = seen.log(partition);
+        topics.contains(&*partition.topic) && seen.committed(partition).is_none() && log.start < log.end
+    };
+    let overlooked = seen.positions.keys().filter(is_overlooked);
+    let evidence: Vec<String> =
+        overlooked.map(|partition| format!("{partition} has records, but no committed offset")).collect();
+
+    let reason = format!("nobody reads {}", counted(evidence.len(), "partition"));
+    let advice = format!(
+        "its consumers assign partitions themselves: give them the others, too; see `kr group describe {}`",
+        case.operand()
+    );
+    Some(note(FindingId::Unassigned, &reason, evidence, advice)?.because(Some(reason)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::group::scenarios::*;
+    use kr_client::admin::GroupType;
+
+    #[test]
+    fn unchanged_offset_is_stuck_only_after_some_time() {
+        let (first, second) = (observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
+        assert_eq!(diagnosis(&case(first.clone(), second)), ("stuck", vec!["!stuck".to_owned()]));
+        assert_eq!(found(&case(first.clone(), first)), [""; 0]);
+    }
+
+    #[test]
+    fn unassigned_partitions_and_idle_members_are_different_findings() {
+        let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
+        case.subscribed.insert("t".to_owned(), vec![topic_partition(0), topic_partition(1)]);
+        assert_eq!(diagnosis(&case), ("stuck", vec!["!unassigned".to_owned()]));
+        case.subscribed.insert("t".to_owned(), vec![topic_partition(0)]);
+        case.first.group.members.push(member("b", &[]));
+        case.second.group.members.push(member("b", &[]));
+        assert_eq!(diagnosis(&case), ("caught up", vec!["idle-members".to_owned()]));
+    }
+
+    #[test]
+    fn group_without_commits_is_an_alarm_only_if_its_habits_do_not_explain_it() {
+        let alarm = Some((CauseKind::StuckGroup, true));
+        let doubt = Some((CauseKind::StuckGroup, false));
+        let commits_often = |case: &mut GroupEvidence| case.habits.commits_seen = 2;
+
+        assert_eq!([problem_after(120, commits_often), problem_after(119, commits_often)], [alarm, doubt]);
+        assert_eq!([problem_after(720, |_| ()), problem_after(719, |_| ())], [alarm, doubt]);
+        assert_eq!(problem_after(800, |case| case.habits.usual_wait_ms = 600_000), doubt);
+        assert_eq!(problem_after(3_600, |case| case.second.group.group_type = GroupType::Streams), doubt);
+    }
+
+    #[test]
+    fn members_that_commit_every_ten_minutes_raise_no_alarm() {
+        for start in [1_200, 1_450, 1_790] {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            for second in (start..4_000).step_by(5) {
+                let committed = [second / 600 * 600, (second + 300) / 600 * 600 - 300];
+                let case =
+                    group.see(second, "Stable", vec![member("a", &[0]), member("b", &[1])], &committed);
+
+                let alarm = case.summary().problem.filter(|problem| problem.is_alarm);
+                assert_eq!(alarm, None, "from {start}, at {second}");
+            }
+        }
+    }
+
+    #[test]
+    fn consumers_that_crash_on_one_record_keep_one_alarm_that_names_the_partition() {
+        let mut group = Watched { has_timestamps: true, ..Watched::default() };
+        for second in (1_000..1_300).step_by(5) {
+            let (state, members) = match second % 15 {
+                0 => ("Stable", vec![member(&second.to_string(), &[0, 1])]),
+                _ => ("Empty", Vec::new()),
+            };
+            let problem = group.see(second, state, members, &[second / 15 * 15, 500]).summary().problem;
+            if second < 1_040 {
+                continue;
+            }
+
+            let problem = problem.unwrap();
+            assert_eq!((problem.kind, problem.is_alarm), (CauseKind::StuckGroup, true), "{second}");
+            assert_eq!(problem.reason.as_deref(), Some("it leaves t-1 behind"));
+        }
+    }
+
+    #[test]
+    fn skip_is_offered_only_if_the_member_gets_on_in_other_partitions() {
+        let advice = |members: fn() -> Vec<GroupMember>, moves: bool| {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let cases = (1_000..1_060).step_by(5).map(|second| {
+                group.see(second, "Stable", members(), &[if moves { second } else { 500 }, 500])
+            });
+            cases.reduce(|_, newer| newer).unwrap().findings().remove(0).advice
+        };
+
+        assert!(
+            advice(|| vec![member("a", &[0, 1])], true)
+                .ends_with("`kr group reset g --topic t:1 --to offset:5001`")
+        );
+        assert!(!advice(|| vec![member("a", &[0]), member("b", &[1])], true).contains("skip"));
+        assert!(!advice(|| vec![member("a", &[0, 1])], false).contains("skip"));
+    }
+
+    #[test]
+    fn only_a_low_quota_of_the_member_explains_a_standstill() {
+        for (client_id, rate, reason) in [
+            ("client-a", 2_048.0, Some("a quota of 2.00 KiB/s applies to it")),
+            ("client-a", 1e8, None),
+            ("other", 2_048.0, None),
+        ] {
+            let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
+            case.quotas = Some(read_quota(client_id, rate).into());
+            assert_eq!(case.findings()[0].reason.as_deref(), reason, "{client_id} {rate}");
+        }
+    }
+}

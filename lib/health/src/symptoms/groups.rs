@@ -1,0 +1,41 @@
+//! Checks of the progress of groups. [`crate::GroupSummary`] has their problems.
+
+use kr_kafka::finding::{Severity, Symptom};
+
+use super::check::{Check, Rule};
+use crate::facts::{Data, Facts};
+use crate::kind::CauseKind;
+
+/// Data that every check of groups needs.
+pub(crate) const GROUP_DATA: &[Data] = &[Data::Groups, Data::GroupProgress];
+/// The same with the topics, because the offsets of hidden topics are hidden as well.
+pub(crate) const LAG_DATA: &[Data] = &[Data::Topics, Data::Groups, Data::GroupProgress];
+
+/// Checks of this category.
+pub const CHECKS: &[Check] = &[Check {
+    id: "G08",
+    severity: Severity::Information,
+    title: "group has offsets in a topic that it no longer reads",
+    fix: "its lag there keeps growing; run `kr offset delete GROUP --topic TOPIC`",
+    rule: Rule { needs: LAG_DATA, judge: abandoned_topics },
+}];
+
+/// Reports the groups with a problem of this kind. One that is no alarm yet is information.
+pub(crate) fn problems(facts: &Facts, kind: CauseKind) -> Vec<Symptom> {
+    let symptoms = facts.groups.iter().filter_map(|group| {
+        let problem = group.problem.as_ref().filter(|problem| problem.kind == kind)?;
+        let symptom = Symptom::of(format!("group {}", group.id), problem.evidence.join("; "));
+        Some(if problem.is_alarm { symptom } else { symptom.at(Severity::Information) })
+    });
+    symptoms.collect()
+}
+
+fn abandoned_topics(facts: &Facts) -> Vec<Symptom> {
+    let topics = facts.groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (group, topic)));
+    let abandoned = topics.filter(|(_, topic)| topic.is_abandoned);
+    abandoned
+        .map(|(group, topic)| {
+            Symptom::of(format!("group {}", group.id), format!("topic {}, lag {}", topic.topic, topic.lag))
+        })
+        .collect()
+}
