@@ -10,7 +10,7 @@ use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 const WRITES: [i16; 7] = [19, 20, 21, 37, 43, 44, 45];
 
 /// Columns of a deletion that do not depend on the time zone.
-const DELETED: &str = "NAME,PARTITIONS,RECORDS,GROUPS,PRODUCERS,OUTCOME";
+const DELETED: &str = "TOPIC,PARTITIONS,RECORDS,GROUPS,PRODUCERS,OUTCOME";
 
 fn document(ran: &Ran) -> serde_json::Value {
     serde_json::from_str(&ran.stdout).unwrap_or_else(|error| panic!("{error}: {}", ran.page()))

@@ -38,7 +38,7 @@ async fn bootstrap_error(reply: impl Fn(&Seen<'_>) -> Reply + Send + 'static) ->
 
 /// ApiVersions and Metadata are sent together, and either may time out first.
 fn assert_request_timed_out(text: &str) {
-    let reasons = ["did not answer ApiVersions within 400ms", "Metadata received no response within 400ms"];
+    let reasons = ["did not answer ApiVersions within 400ms", "did not answer Metadata within 400ms"];
     assert!(reasons.iter().any(|reason| text.contains(reason)), "{text}");
 }
 
