@@ -9,8 +9,11 @@ groups:
         annotations:
           summary: "{{ $labels.cause }} in {{ $labels.target }}; run kr explain"
 
+      # For running groups of which the context expects nothing else.
       - alert: KafkaGroupBehind
-        expr: kr_group_lag_seconds > 900 unless kr_group_lag_abandoned
+        expr: >
+          kr_group_lag_seconds > 900 and kr_group_lag_members > 0
+          unless kr_group_lag_abandoned unless kr_group_lag_ignored unless kr_group_lag_allowed_seconds
         for: 5m
         labels:
           severity: warning

@@ -93,9 +93,24 @@ def slow_group(stage):
     stage.repeat(lambda: member.commit(next(offsets)), 1)
 
 
-def stopped_group(stage):
+def forgotten_group(stage):
     stuck_group(stage).leave()
+    stage.kr("topic", "trim", "jobs", "--to", "100", "--yes")
     stage.write("jobs")
+
+
+def partition_left_behind(stage):
+    """Resets stand in for the commits of consumers that crash on a record of jobs-1."""
+    stage.topic("jobs", "1:2:3,2:3:1")
+    stage.kr("produce", "jobs", "-p", 1, "-T", "-5m", stdin=b"record\n" * 50)
+    stage.kr("group", "reset", "billing", "--topic", "jobs", "--to", "earliest", "--yes")
+    stage.write("jobs")
+    stage.repeat(lambda: stage.kr("group", "reset", "billing", "--topic", "jobs:0", "--to", "latest", "--yes"), 3)
+
+
+def low_quota(stage):
+    stuck_group(stage)
+    stage.kr("quota", "set", "--client-id", "app", "consumer_byte_rate=2048", "--yes")
 
 
 def expiring_records(stage):

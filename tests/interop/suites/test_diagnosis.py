@@ -11,6 +11,7 @@ import re
 import shlex
 import time
 import unittest
+import urllib.parse
 import urllib.request
 
 import incidents
@@ -20,6 +21,7 @@ from versions import NEWEST
 from waiting import Background, run, until
 
 RULES = pathlib.Path(__file__).parents[3] / "docs" / "admin" / "alerts.yml"
+DASHBOARD = RULES.with_name("dashboard.json")
 SETTINGS = {
     "transaction.partition.verification.enable": "false",
     "replica.lag.time.max.ms": 4000,
@@ -70,7 +72,8 @@ INCIDENTS = {
     "hanging_transaction": Incident(incidents.hanging_transaction, [HANGING], "billing", on_apache=True),
     "one_stuck_group_of_many": Incident(incidents.one_stuck_group_of_many, [STUCK], "billing", on_apache=True),
     "slow_group": Incident(incidents.slow_group, ["group billing is too slow"], "billing"),
-    "stopped_group": Incident(incidents.stopped_group, ["group billing has stopped"], "billing", on_apache=True),
+    "partition_left_behind": Incident(incidents.partition_left_behind, [f"{STUCK}: it leaves jobs-1"], "billing", on_apache=True),
+    "quota": Incident(incidents.low_quota, [f"{STUCK}: a quota"], "billing", on_apache=True),
     "expiring_records": Incident(incidents.expiring_records, ["group billing is about to lose"], "billing", on_apache=True),
     "lost_records": Incident(incidents.lost_records, ["group billing has lost records"], "billing"),
     "stuck_rebalance": Incident(incidents.stuck_rebalance, ["stuck rebalance of group billing"], "billing"),
@@ -84,7 +87,7 @@ INCIDENTS = {
 }
 # Finding of `kr group explain` for the causes that lie in a group.
 GROUP_FINDINGS = {
-    "stuck-group": "stuck", "slow-group": "slow", "stopped-group": "no-members", "expiring-records": "expiring",
+    "stuck-group": "stuck", "slow-group": "slow", "expiring-records": "expiring",
     "lost-records": "out-of-range", "stuck-rebalance": "rebalancing",
 }  # fmt: skip
 
@@ -192,13 +195,16 @@ class OnDev(unittest.TestCase):
     def test_healthy_groups_of_ten_kinds(self):
         self.check_healthy(incidents.busy_groups, 140)
 
+    def test_healthy_forgotten_group(self):
+        self.check_healthy(incidents.forgotten_group, 15)
+
     def test_healthy_deployment(self):
         self.check_healthy(incidents.deployment, 35)
 
     def test_healthy_throttled_move(self):
         self.check_healthy(incidents.throttled_move, 15)
 
-    def test_prometheus_scrapes_odd_names_and_an_example_rule_fires(self):
+    def test_prometheus_scrapes_odd_names_fires_a_rule_and_fills_the_dashboard(self):
         cluster, odd = self.enterContext(dev_cluster()), 'a "b" \\ {c=1}\nd'
         stage = incidents.Stage(cluster, self)
         stage.topic("jobs", old=5)
@@ -218,6 +224,28 @@ class OnDev(unittest.TestCase):
         self.assertIn(("stuck-group", f"group {odd}"), [(found.get("cause"), found.get("target")) for found in labels])
         self.assertIn(odd, [found.get("group") for found in labels])
         run(["promtool", "check", "metrics"], stdin=fetch(views.url).encode())
+
+        for panel in json.loads(DASHBOARD.read_text())["panels"]:
+            query = urllib.parse.urlencode({"query": panel["targets"][0]["expr"].replace("$cluster", ".+")})
+            answer = json.loads(fetch(f"http://{address}/api/v1/query?{query}"))
+            self.assertTrue(answer["data"]["result"], panel["title"])
+
+    def test_service_that_dies_is_an_alarm_where_it_was_seen_working(self):
+        cluster = self.enterContext(dev_cluster())
+        stage = incidents.Stage(cluster, self)
+        stage.topic("jobs")
+        member, views = stage.member().commit(0), Views(self, cluster)
+        for _ in range(40):
+            time.sleep(1)
+            member.heartbeat()
+
+        member.leave()
+        stage.kr("produce", "jobs", "-T", "-1h", stdin=b"record\n")
+        stage.write("jobs")
+        until("the exporter has an alarm", lambda: views.of_exporter() == ["stopped-group"], 200, views.of_exporter, poll=1)
+        until("the screen has it", lambda: "group billing has stopped" in "".join(views.of_screen()), 60, views.screen, poll=1)
+        first = views.document("explain")["items"][0]
+        self.assertEqual(("stopped-group", "info"), (first["cause"], first["severity"]))
 
 
 class OnApache(unittest.TestCase):
