@@ -9,14 +9,14 @@ use crate::facts::{Data, Facts};
 
 /// Returns those of a cluster's `causes` that concern an object. Their effects and their advice cover only that object.
 pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Cause> {
-    let concerning: Vec<Cause> = causes.iter().filter(|cause| cause.concerns(subject)).cloned().collect();
+    let concerning: Vec<&Cause> = causes.iter().filter(|cause| cause.concerns(subject)).collect();
     if concerning.is_empty() || matches!(subject, Subject::Node(_)) {
-        return concerning;
+        return concerning.into_iter().cloned().collect();
     }
 
     // Only the whole cluster tells a slow link from a slow broker, so the object alone decides no cause.
     let alone = diagnose(&facts_of(subject, facts));
-    let restrict = |cause: Cause| {
+    let restrict = |cause: &Cause| {
         let same_kind = || alone.iter().filter(|own| own.kind == cause.kind);
         let own = same_kind().find(|own| own.target == cause.target).or_else(|| {
             // The target of a hanging transaction is the first of all.
@@ -24,7 +24,7 @@ pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Caus
         });
         match own {
             Some(own) => Cause { severity: cause.severity, ..own.clone() },
-            None => Cause { effects: Effects::default(), ..cause },
+            None => Cause { effects: Effects::default(), ..cause.clone() },
         }
     };
     concerning.into_iter().map(restrict).collect()

@@ -13,11 +13,11 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_health::nodes::{NodeFacts, Setting};
 use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
-use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
+use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 
 use super::{ClusterState, history};
 use crate::requests::Purpose;
-use crate::snapshot::{Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
+use crate::snapshot::{self, Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
 
 /// Number of healthy partitions in the facts. They show between which brokers replication works.
 const HEALTHY_MAX: usize = 500;
@@ -62,7 +62,11 @@ impl ClusterState {
 
     /// Returns the causes in the cluster that concern a partition, with their effects and advice for it alone.
     pub fn causes_of(&self, partition: &TopicPartition) -> Vec<Cause> {
-        let topics = self.topic(&partition.topic).map(|entry| topic(&entry.columns));
+        // The screen calls this for each frame, so it converts only this partition.
+        let topics = self.topic(&partition.topic).map(|entry| {
+            let own = entry.columns.partition(partition.partition).map(|at| (partition.partition, at));
+            topic_with(&entry.columns, own.into_iter())
+        });
         let facts = self.facts_with(topics.into_iter().collect(), Vec::new());
         causes_of(&Subject::Partition(partition.clone()), &facts, self.causes())
     }
@@ -174,7 +178,14 @@ impl ClusterState {
 }
 
 fn topic(columns: &TopicColumns) -> Topic {
-    let partitions = columns.partitions().map(|(id, at)| Partition {
+    topic_with(columns, columns.partitions())
+}
+
+fn topic_with<'a>(
+    columns: &TopicColumns,
+    partitions: impl Iterator<Item = (PartitionId, snapshot::Partition<'a>)>,
+) -> Topic {
+    let partitions = partitions.map(|(id, at)| Partition {
         id,
         leader: at.leader,
         leader_epoch: at.epoch,
