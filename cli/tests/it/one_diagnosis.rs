@@ -112,7 +112,7 @@ impl Scenario {
             ..Facts::default()
         };
         let finds =
-            |id: &str| checks().any(|check| check.id == id && !(check.rule.judge)(&evidence).is_empty());
+            |id: &str| checks().any(|check| check.id.name() == id && !(check.rule.judge)(&evidence).is_empty());
         let state = match () {
             () if finds("P01") => "offline",
             () if finds("P02") => "below min ISR",

@@ -10,7 +10,9 @@ use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::check_id::CheckId;
 use crate::kind::{CauseKind, Family};
+use crate::target::Target;
 
 /// Numbers of the objects that a cause affects. A partition can count in several fields, and for several causes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -57,7 +59,7 @@ pub struct Scope {
     /// Groups.
     pub groups: BTreeSet<Arc<str>>,
     /// Ids of the checks whose findings about these objects follow from the cause.
-    pub checks: BTreeSet<&'static str>,
+    pub checks: BTreeSet<CheckId>,
 }
 
 impl Scope {
@@ -180,19 +182,25 @@ impl Cause {
         !self.kind.is_of_group() && self.scope.groups.contains(group)
     }
 
-    /// Returns true if a finding of a check follows from this cause. `target` is its object, such as `topic orders`.
-    pub fn explains(&self, check: &str, target: &str) -> bool {
+    /// Returns true if the finding of a check about an object follows from this cause.
+    pub fn explains(&self, check: CheckId, target: &Target) -> bool {
         let scope = &self.scope;
-        scope.checks.contains(check)
-            && match target.split_once(' ') {
-                Some(("topic", name)) => scope.partitions.contains_key(name),
-                Some(("group", id)) => scope.groups.contains(id),
-                Some(("broker" | "voter" | "observer", rest)) => rest
-                    .split(':')
-                    .next()
-                    .and_then(|id| id.parse().ok())
-                    .is_some_and(|id| scope.nodes.contains(&NodeId(id))),
-                _ => target.rsplit_once('-').is_none_or(|(topic, _)| scope.partitions.contains_key(topic)),
+        if !scope.checks.contains(&check) {
+            return false;
+        }
+
+        match target {
+            Target::Topic(name) => scope.partitions.contains_key(name.as_str()),
+            Target::Partition(partition) => scope.partitions.contains_key(&partition.topic),
+            Target::Group(id) => scope.groups.contains(id),
+            Target::Broker(id) | Target::LogDir(id, _) | Target::Voter(id) | Target::Observer(id) => {
+                scope.nodes.contains(id)
             }
+            Target::Cluster
+            | Target::Quorum
+            | Target::Brokers(_)
+            | Target::Feature(_)
+            | Target::Config(_) => true,
+        }
     }
 }

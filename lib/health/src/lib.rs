@@ -9,6 +9,7 @@
 //! The crate does no I/O: `kr-collect` reads the facts.
 
 mod cause;
+mod check_id;
 pub mod checks;
 mod diagnose;
 mod expectations;
@@ -23,9 +24,11 @@ mod problems;
 mod quorum;
 mod stop;
 mod symptoms;
+mod target;
 mod transaction;
 
 pub use cause::{Cause, Effects, Scope, Subject};
+pub use check_id::CheckId;
 pub use diagnose::{causes_of, diagnose};
 pub use expectations::Expectations;
 pub use facts::{Data, Facts};
@@ -43,4 +46,5 @@ pub use partition::{
 };
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
 pub use stop::StopEffect;
+pub use target::Target;
 pub use transaction::BlockingTransaction;

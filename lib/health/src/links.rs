@@ -7,12 +7,19 @@ use kr_kafka::finding::Severity;
 use kr_wire::ids::NodeId;
 
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::partition::{MinIsr, Replication};
 
 /// Checks whose findings about a partition follow from the cause that affects it.
-const PARTITION_CHECKS: [&str; 5] = ["P01", "P02", "P03", "P04", "A03"];
+const PARTITION_CHECKS: [CheckId; 5] = [
+    CheckId::Offline,
+    CheckId::UnderMinIsr,
+    CheckId::AtMinIsr,
+    CheckId::UnderReplicated,
+    CheckId::StalledReassignment,
+];
 
 /// Two brokers, one of which copies from the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,7 +61,7 @@ impl JudgedPartition<'_> {
         if !cause.scope.add(&self.name) {
             return;
         }
-        if !cause.scope.checks.contains("P01") {
+        if !cause.scope.checks.contains(&CheckId::Offline) {
             cause.scope.checks.extend(PARTITION_CHECKS);
         }
 

@@ -56,9 +56,9 @@ impl Severity {
 
 /// Numbered check. `Rule` is the part that depends on the input, such as the function that evaluates the check.
 #[derive(Debug)]
-pub struct Check<Rule> {
+pub struct Check<Rule, Id = &'static str> {
     /// Letter of the category and two digits. An id never changes its meaning.
-    pub id: &'static str,
+    pub id: Id,
     /// Default severity of its findings.
     pub severity: Severity,
     /// Title of its findings.
@@ -71,9 +71,9 @@ pub struct Check<Rule> {
 
 /// Observation of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Symptom {
+pub struct Symptom<Subject = String> {
     /// Affected object: a topic, a broker, a path or a key.
-    pub subject: String,
+    pub subject: Subject,
     /// Observed values. Never a secret.
     pub evidence: String,
     /// Severity, if it differs from the default of the check.
@@ -83,9 +83,16 @@ pub struct Symptom {
 }
 
 impl Symptom {
-    /// Creates an observation with the severity and the fix of its check.
+    /// Creates an observation whose object is only displayed.
     pub fn of(subject: impl Into<String>, evidence: impl Into<String>) -> Self {
-        Self { subject: subject.into(), evidence: evidence.into(), severity: None, fix: None }
+        Self::about(subject.into(), evidence)
+    }
+}
+
+impl<Subject> Symptom<Subject> {
+    /// Creates an observation with the severity and the fix of its check.
+    pub fn about(subject: Subject, evidence: impl Into<String>) -> Self {
+        Self { subject, evidence: evidence.into(), severity: None, fix: None }
     }
 
     /// Overrides the severity of the check.
@@ -109,16 +116,16 @@ impl Symptom {
 
 /// Problem that a check found.
 #[derive(Clone)]
-pub struct Finding<Rule: 'static> {
+pub struct Finding<Rule: 'static, Id: 'static = &'static str, Subject = String> {
     /// Check that found the problem.
-    pub check: &'static Check<Rule>,
+    pub check: &'static Check<Rule, Id>,
     /// Observation of the check.
-    pub symptom: Symptom,
+    pub symptom: Symptom<Subject>,
     /// Reason of the waiver that accepts the finding, if there is one.
     pub waived: Option<String>,
 }
 
-impl<Rule> Finding<Rule> {
+impl<Rule, Id, Subject> Finding<Rule, Id, Subject> {
     /// Returns the severity of the observation, or else that of the check.
     pub fn severity(&self) -> Severity {
         self.symptom.severity.unwrap_or(self.check.severity)
@@ -130,13 +137,13 @@ impl<Rule> Finding<Rule> {
     }
 }
 
-impl<Rule> fmt::Debug for Finding<Rule> {
+impl<Rule, Id: fmt::Display, Subject: fmt::Display> fmt::Debug for Finding<Rule, Id, Subject> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")
     }
 }
 
-impl<Rule> fmt::Display for Finding<Rule> {
+impl<Rule, Id: fmt::Display, Subject: fmt::Display> fmt::Display for Finding<Rule, Id, Subject> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { check, symptom, .. } = self;
         write!(f, "{} {}: {}: {}", check.id, check.title, symptom.subject, symptom.evidence)

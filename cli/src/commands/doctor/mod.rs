@@ -6,7 +6,7 @@ mod rows;
 use std::collections::BTreeSet;
 
 use kr_health::checks::{self, Check, Finding};
-use kr_health::{Cause, diagnose};
+use kr_health::{Cause, CheckId, diagnose};
 use kr_kafka::finding::Severity;
 use kr_ops::facts::{Reading, Wanted};
 
@@ -53,7 +53,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     if client.options().controllers && args.only.is_empty() {
         context.note("controllers report only the quorum; connect to a broker for the other checks");
-        wanted.retain(|check| check.id.starts_with('Q'));
+        wanted.retain(|check| checks::is_of_quorum(check));
     }
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
     let Reading { mut facts, gaps } =
@@ -95,13 +95,13 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
 /// Returns the checks with these ids, ignoring case, or all checks without ids.
 fn select(ids: &[String]) -> Result<Vec<&'static Check>, CliError> {
     if let Some(unknown) =
-        ids.iter().find(|id| !checks::checks().any(|check| check.id.eq_ignore_ascii_case(id)))
+        ids.iter().find(|id| !checks::checks().any(|check| check.id.name().eq_ignore_ascii_case(id)))
     {
         return Err(CliError::usage(format!("unknown check {unknown}"))
             .hint("list the checks with `kr doctor --list`"));
     }
     Ok(checks::checks()
-        .filter(|check| ids.is_empty() || ids.iter().any(|id| check.id.eq_ignore_ascii_case(id)))
+        .filter(|check| ids.is_empty() || ids.iter().any(|id| check.id.name().eq_ignore_ascii_case(id)))
         .collect())
 }
 
@@ -129,19 +129,19 @@ fn show(
 }
 
 /// Counts the findings of each check. A check that was skipped and found nothing has no count.
-fn metrics(client: &Client, checks: &[&Check], found: &[Finding], skipped: &BTreeSet<&str>) -> Metrics {
+fn metrics(client: &Client, checks: &[&Check], found: &[Finding], skipped: &BTreeSet<CheckId>) -> Metrics {
     let mut metrics = Metrics::new("kr_doctor", client.view().cluster_id.clone());
     let mut findings = metrics.gauge("findings", "Findings of a check.");
     for check in checks {
         let count = found.iter().filter(|finding| finding.check.id == check.id).count();
         findings.sample(
             &[("check", &check.id), ("severity", &check.severity.short_name()), ("title", &check.title)],
-            lower_bound(count, !skipped.contains(check.id)),
+            lower_bound(count, !skipped.contains(&check.id)),
         );
     }
     let mut gauge = metrics.gauge("check_skipped", "1 if data for the check could not be read.");
     for check in checks {
-        gauge.sample(&[("check", &check.id)], Some(u8::from(skipped.contains(check.id))));
+        gauge.sample(&[("check", &check.id)], Some(u8::from(skipped.contains(&check.id))));
     }
     metrics
 }

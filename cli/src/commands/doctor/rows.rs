@@ -72,10 +72,10 @@ impl FindingRow {
     /// Converts a finding with the cause from which it follows.
     pub(super) fn of(finding: &Finding, cause: Option<&Cause>) -> Self {
         Self {
-            check: finding.check.id,
+            check: finding.check.id.name(),
             severity: SeverityField::of(finding.severity()),
             title: finding.check.title,
-            target: finding.symptom.subject.clone(),
+            target: finding.symptom.subject.to_string(),
             evidence: finding.symptom.evidence.clone(),
             fix: finding.fix(),
             cause: cause.map(|cause| cause.title.clone()),
@@ -131,7 +131,7 @@ pub struct CheckRow {
 impl From<&Check> for CheckRow {
     fn from(check: &Check) -> Self {
         Self {
-            check: check.id,
+            check: check.id.name(),
             severity: SeverityField::of(check.severity),
             title: check.title,
             fix: check.fix,

@@ -30,9 +30,6 @@ const OF_PROBLEMS: &[Check] = &[
     blocked_group::CHECK,
 ];
 
-/// First letters of the ids, in the order of the output.
-const CATEGORIES: [char; 6] = ['P', 'B', 'S', 'Q', 'A', 'G'];
-
 /// Returns all checks in the order of the output.
 pub fn checks() -> impl Iterator<Item = &'static Check> {
     let lists = [
@@ -45,8 +42,13 @@ pub fn checks() -> impl Iterator<Item = &'static Check> {
         OF_PROBLEMS,
     ];
     let mut all: Vec<&Check> = lists.into_iter().flatten().collect();
-    all.sort_by_key(|check| (CATEGORIES.iter().position(|letter| check.id.starts_with(*letter)), check.id));
+    all.sort_by_key(|check| check.id);
     all.into_iter()
+}
+
+/// Returns true if a check concerns only the quorum, so that a controller can answer it.
+pub fn is_of_quorum(check: &Check) -> bool {
+    quorum::CHECKS.iter().any(|own| own.id == check.id)
 }
 
 /// Runs checks, and returns their findings, the most severe first.

@@ -108,7 +108,7 @@ pub(crate) fn healthy() -> Facts {
 
 fn found(facts: &Facts) -> Vec<&'static str> {
     let sick = checks().filter(|check| !(check.rule.judge)(facts).is_empty());
-    sick.map(|check| check.id).collect()
+    sick.map(|check| check.id.name()).collect()
 }
 
 #[test]
@@ -118,8 +118,7 @@ fn healthy_cluster_has_no_findings() {
 
 #[test]
 fn ids_are_unique_and_every_check_suggests_a_fix() {
-    let ids: BTreeSet<&str> = checks().map(|check| check.id).collect();
-    assert_eq!(ids.len(), checks().count());
+    assert_eq!(Vec::from_iter(checks().map(|check| check.id)), crate::CheckId::ALL);
     assert!(checks().all(|check| !check.fix.is_empty() && !check.title.is_empty()));
 }
 
@@ -309,7 +308,7 @@ fn every_check_finds_its_problem() {
         assert!(found(&facts).contains(id), "{id}: found {:?}", found(&facts));
     }
     let tried: BTreeSet<&str> = CASES.iter().map(|(id, _)| *id).collect();
-    let all: BTreeSet<&str> = checks().map(|check| check.id).collect();
+    let all: BTreeSet<&str> = checks().map(|check| check.id.name()).collect();
     assert_eq!(tried, all);
 }
 

@@ -52,10 +52,11 @@ fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
         stage(&mut facts);
         let causes = diagnose(&facts);
         assert_eq!(causes.len(), usize::from(symptoms.contains(id)), "{id}: {causes:?}");
-        let findings = checks::run(&facts, &Vec::from_iter(checks::checks().filter(|check| check.id == *id)));
+        let findings =
+            checks::run(&facts, &Vec::from_iter(checks::checks().filter(|check| check.id.name() == *id)));
         for cause in causes {
             assert!(
-                findings.iter().all(|finding| cause.explains(id, &finding.symptom.subject)),
+                findings.iter().all(|finding| cause.explains(finding.check.id, &finding.symptom.subject)),
                 "{id}: {cause:?}"
             );
             assert!(cause.next.concat().contains("`kr "), "{cause:?}");

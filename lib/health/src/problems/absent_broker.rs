@@ -5,6 +5,7 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::Process;
@@ -16,7 +17,12 @@ pub(super) const CUT_OFF: Problem = Problem::of_cluster(60, &[]);
 pub(super) const UNREACHABLE: Problem = Problem::of_cluster(70, &[]);
 
 /// Checks whose findings about a broker follow from its failure.
-pub(crate) const EFFECTS: [&str; 4] = ["B01", "B02", "P13", "Q03"];
+pub(crate) const EFFECTS: [CheckId; 4] = [
+    CheckId::FencedBroker,
+    CheckId::UnreachableBroker,
+    CheckId::ReplicasOnUnknownBroker,
+    CheckId::ObserverBehind,
+];
 
 pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     let name = format!("broker {id}");

@@ -6,6 +6,7 @@ use kr_text::count::counted;
 use kr_text::shell::operand;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupEvidence, GroupFinding, stays_blocked};
 use crate::kind::CauseKind;
@@ -23,7 +24,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G07",
+    id: CheckId::BlockedGroup,
     severity: Severity::Warning,
     title: "group waits for an open transaction",
     fix: "find its producer with `kr txn list`",

@@ -1,5 +1,6 @@
 //! What each file of a problem declares.
 
+use crate::check_id::CheckId;
 use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, rarely_committed_within_ms};
 
 /// Declaration of a kind of cause.
@@ -7,7 +8,7 @@ pub(crate) struct Problem {
     /// Place among causes of the same severity, the lowest first. A cause ranks before what it can lead to.
     pub rank: u16,
     /// Ids of the checks that report this cause itself.
-    pub checks: &'static [&'static str],
+    pub checks: &'static [CheckId],
     /// Rule of a problem that lies in a group.
     pub group: Option<GroupRule>,
 }
@@ -23,11 +24,11 @@ pub(crate) struct GroupRule {
 }
 
 impl Problem {
-    pub(super) const fn of_cluster(rank: u16, checks: &'static [&'static str]) -> Self {
+    pub(super) const fn of_cluster(rank: u16, checks: &'static [CheckId]) -> Self {
         Self { rank, checks, group: None }
     }
 
-    pub(super) const fn of_group(rank: u16, checks: &'static [&'static str], rule: GroupRule) -> Self {
+    pub(super) const fn of_group(rank: u16, checks: &'static [CheckId], rule: GroupRule) -> Self {
         Self { rank, checks, group: Some(rule) }
     }
 }

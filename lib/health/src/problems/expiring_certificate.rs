@@ -1,19 +1,21 @@
 //! The certificate of a broker is about to expire. Open connections outlive it, so clients fail one by one.
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::group::Since;
 use crate::kind::CauseKind;
 use crate::nodes::Certificate;
-use crate::symptoms::check::{Check, Rule};
+use crate::symptoms::check::{Check, Rule, Symptom};
+use crate::target::Target;
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(185, &[CHECK.id]);
 
 pub(crate) const CHECK: Check = Check {
-    id: "B09",
+    id: CheckId::ExpiringCertificate,
     severity: Severity::Warning,
     title: "certificate is about to expire",
     fix: "renew it, and let the broker load it; `kr context doctor` shows the whole chain",
@@ -45,7 +47,7 @@ impl Certificate {
 
 fn symptoms(facts: &Facts) -> Vec<Symptom> {
     let expiring = facts.nodes.certificates.iter().filter(|(_, found)| found.is_expiring(facts.now_ms));
-    expiring.map(|(id, found)| Symptom::of(format!("broker {id}"), found.describe(facts.now_ms))).collect()
+    expiring.map(|(id, found)| Symptom::about(Target::Broker(*id), found.describe(facts.now_ms))).collect()
 }
 
 pub(crate) fn find(facts: &Facts) -> Vec<Cause> {

@@ -8,6 +8,7 @@ use kr_text::count::counted;
 use kr_text::duration::show_duration;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupObservation, Pace};
 use crate::kind::CauseKind;
@@ -25,7 +26,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G05",
+    id: CheckId::ExpiringRecords,
     severity: Severity::Warning,
     title: "retention is about to delete unread records",
     fix: "raise retention.ms or retention.bytes of the topic until the group has caught up",

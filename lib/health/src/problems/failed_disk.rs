@@ -5,6 +5,7 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::kind::CauseKind;
 use crate::symptoms::brokers::of_dirs;
@@ -13,7 +14,7 @@ use crate::symptoms::check::{Check, Rule};
 pub(super) const PROBLEM: Problem = Problem::of_cluster(80, &[CHECK.id]);
 
 pub(crate) const CHECK: Check = Check {
-    id: "B03",
+    id: CheckId::FailedDisk,
     severity: Severity::Error,
     title: "log directory is offline",
     fix: "check the disk and the log of the broker; the replicas in this directory are offline",

@@ -8,6 +8,7 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::kind::CauseKind;
 use crate::nodes::Disk;
@@ -22,7 +23,7 @@ const FILLING_PERCENT: u128 = 85;
 const FULL_PERCENT: u128 = 95;
 
 pub(crate) const FULL: Check = Check {
-    id: "B04",
+    id: CheckId::FullDisk,
     severity: Severity::Error,
     title: "log directory is nearly full",
     fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
@@ -33,7 +34,7 @@ pub(crate) const FULL: Check = Check {
 };
 
 pub(crate) const FILLING: Check = Check {
-    id: "B05",
+    id: CheckId::FillingDisk,
     severity: Severity::Warning,
     title: "log directory is filling up",
     fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",

@@ -1,18 +1,20 @@
 //! A transaction hangs, or may hang.
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::kind::CauseKind;
-use crate::symptoms::check::{Check, Rule};
+use crate::symptoms::check::{Check, Rule, Symptom};
+use crate::target::Target;
 use crate::transaction::BlockingTransaction;
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(170, &[HANGING.id, DOUBTFUL.id]);
 
 pub(crate) const HANGING: Check = Check {
-    id: "A06",
+    id: CheckId::HangingTransaction,
     severity: Severity::Error,
     title: "hanging transaction",
     fix: "list the blocked groups with `kr txn hung`, and end the transaction with `kr txn hung --abort`",
@@ -20,7 +22,7 @@ pub(crate) const HANGING: Check = Check {
 };
 
 pub(crate) const DOUBTFUL: Check = Check {
-    id: "A07",
+    id: CheckId::IdleTransaction,
     severity: Severity::Warning,
     title: "open transaction without recent writes",
     fix: "it is unknown whether it hangs; remove the cause that is named, then run `kr txn hung`",
@@ -29,7 +31,10 @@ pub(crate) const DOUBTFUL: Check = Check {
 
 fn transactions(facts: &Facts, is_hanging: bool) -> Vec<Symptom> {
     let symptom = |found: &BlockingTransaction| {
-        Symptom::of(found.topic_partition.to_string(), format!("{}; {}", found.describe(), found.effect()))
+        Symptom::about(
+            Target::Partition(found.topic_partition.clone()),
+            format!("{}; {}", found.describe(), found.effect()),
+        )
     };
     facts.transactions.iter().filter(|found| found.is_hanging() == is_hanging).map(symptom).collect()
 }

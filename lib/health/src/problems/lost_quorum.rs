@@ -5,11 +5,12 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::{Process, VoterProbe};
 
-pub(super) const PROBLEM: Problem = Problem::of_cluster(30, &["Q01"]);
+pub(super) const PROBLEM: Problem = Problem::of_cluster(30, &[CheckId::LostQuorum]);
 
 pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     if facts.is_quorum_lost() {

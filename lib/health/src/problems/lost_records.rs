@@ -3,6 +3,7 @@
 use kr_kafka::finding::Severity;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupEvidence, GroupFinding};
 use crate::kind::CauseKind;
@@ -20,7 +21,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G06",
+    id: CheckId::LostRecords,
     severity: Severity::Warning,
     title: "committed offset is outside the log",
     fix: "records were deleted unread, or the log was truncated; choose where to continue with `kr group reset GROUP`",

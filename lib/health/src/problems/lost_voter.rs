@@ -5,12 +5,13 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::{Process, VoterProbe};
 use crate::symptoms::quorum::replaced_disks;
 
-pub(super) const DISK_LOST: Problem = Problem::of_cluster(90, &["Q09"]);
+pub(super) const DISK_LOST: Problem = Problem::of_cluster(90, &[CheckId::VoterDiskLost]);
 pub(super) const DOWN: Problem = Problem::of_cluster(100, &[]);
 
 /// Adds the voters that do not follow the leader, unless their node already has a cause.
@@ -29,7 +30,7 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         };
 
         let cause = &mut causes[index];
-        cause.scope.checks.insert("Q02");
+        cause.scope.checks.insert(CheckId::VoterBehind);
         if cause.kind != CauseKind::QuorumLost {
             cause.evidence.push(format!(
                 "{} of {} voters are in sync: {}",

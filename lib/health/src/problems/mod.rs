@@ -66,18 +66,3 @@ impl CauseKind {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::checks::checks;
-
-    #[test]
-    fn problems_name_only_checks_that_exist() {
-        for kind in CauseKind::ALL {
-            for id in kind.problem().checks {
-                assert!(checks().any(|check| check.id == *id), "{kind:?}: {id}");
-            }
-        }
-    }
-}

@@ -5,11 +5,12 @@ use kr_text::count::counted;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::symptoms::settings::too_few_brokers_for_offsets;
 
-pub(super) const PROBLEM: Problem = Problem::of_cluster(110, &["S07"]);
+pub(super) const PROBLEM: Problem = Problem::of_cluster(110, &[CheckId::NoOffsetsTopic]);
 
 /// Adds the cause, or only its evidence if a broker that is out of service explains it.
 pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
@@ -17,7 +18,8 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let brokers = counted(facts.in_service().count(), "broker");
     let seen = format!("{CONSUMER_OFFSETS} cannot be created on {brokers}: {}", symptom.evidence);
 
-    if let Some(broker) = causes.iter_mut().find(|cause| cause.scope.checks.contains("B01")) {
+    if let Some(broker) = causes.iter_mut().find(|cause| cause.scope.checks.contains(&CheckId::FencedBroker))
+    {
         broker.scope.checks.extend(PROBLEM.checks);
         broker.evidence.push(seen);
         return;

@@ -3,6 +3,7 @@
 use kr_kafka::finding::Severity;
 
 use super::declaration::{GroupRule, Harm, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupEvidence, GroupFinding};
 use crate::kind::CauseKind;
@@ -20,7 +21,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G04",
+    id: CheckId::RebalanceLoop,
     severity: Severity::Warning,
     title: "group is in a rebalance loop",
     fix: "look in the logs of its clients for crashes, and for polls that exceed max.poll.interval.ms",

@@ -5,6 +5,7 @@ use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::{names, note, problem};
 use crate::group::progress::{is_blocked, stalled_partitions};
 use crate::group::quota::{ReadQuota, possible_quota};
@@ -20,7 +21,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G02",
+    id: CheckId::SlowGroup,
     severity: Severity::Warning,
     title: "group falls behind",
     fix: "process each record faster; `kr group explain GROUP` says whether more members help",

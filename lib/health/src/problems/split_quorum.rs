@@ -2,11 +2,12 @@
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::symptoms::quorum::split_quorums;
 
-pub(super) const PROBLEM: Problem = Problem::of_cluster(20, &["Q08"]);
+pub(super) const PROBLEM: Problem = Problem::of_cluster(20, &[CheckId::SplitQuorum]);
 
 pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let views = split_quorums(facts);

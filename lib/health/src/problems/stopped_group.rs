@@ -6,6 +6,7 @@
 use kr_kafka::finding::Severity;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
 use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem};
 use crate::kind::CauseKind;
@@ -23,7 +24,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G03",
+    id: CheckId::StoppedGroup,
     severity: Severity::Warning,
     title: "group has no members, and its lag grows",
     fix: "start its consumers, unless it is a batch job between two runs",

@@ -11,6 +11,7 @@ use kr_text::count::counted;
 use kr_text::shell::option;
 
 use super::declaration::{GroupRule, Harm, Problem};
+use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
 use crate::group::progress::{StalledPartition, keeps_committing, left_behind, stalled_partitions};
 use crate::group::quota::{ReadQuota, possible_quota};
@@ -30,7 +31,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "G01",
+    id: CheckId::StuckGroup,
     severity: Severity::Warning,
     title: "group makes no progress",
     fix: "a member hangs, fails on the same record, is limited or commits rarely; see `kr group explain GROUP`",

@@ -3,6 +3,7 @@
 use kr_kafka::finding::Severity;
 
 use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
 use crate::group::{GroupProblem, StuckRebalance};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -15,7 +16,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
 );
 
 pub(crate) const CHECK: Check = Check {
-    id: "A05",
+    id: CheckId::StuckRebalance,
     severity: Severity::Warning,
     title: "rebalance is stuck",
     fix: "a member that does not poll delays it until max.poll.interval.ms; see `kr group describe GROUP`",

@@ -4,11 +4,12 @@ use kr_text::size::human_bytes;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::links::{Explained, Link, Links};
 
-pub(super) const PROBLEM: Problem = Problem::of_cluster(140, &["A02"]);
+pub(super) const PROBLEM: Problem = Problem::of_cluster(140, &[CheckId::StaleThrottle]);
 
 pub(crate) fn find(facts: &Facts, links: &Links<'_>) -> Option<Explained> {
     for (link, partitions) in &links.lagging {

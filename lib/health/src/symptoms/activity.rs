@@ -2,19 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
 use super::groups::GROUP_DATA;
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::is_rebalancing;
+use crate::target::Target;
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
-        id: "A01",
+        id: CheckId::Reassigning,
         severity: Severity::Information,
         title: "partitions are being reassigned",
         fix: "show the progress with `kr reassign status`",
@@ -25,13 +27,13 @@ pub const CHECKS: &[Check] = &[
                 if count == 0 {
                     Vec::new()
                 } else {
-                    vec![Symptom::of("cluster", counted(count, "partition"))]
+                    vec![Symptom::about(Target::Cluster, counted(count, "partition"))]
                 }
             },
         },
     },
     Check {
-        id: "A02",
+        id: CheckId::StaleThrottle,
         severity: Severity::Warning,
         title: "throttle without a reassignment",
         fix: "replicas that fall behind cannot catch up; remove it with `kr throttle clear --stale`",
@@ -41,7 +43,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "A03",
+        id: CheckId::StalledReassignment,
         severity: Severity::Error,
         title: "reassignment waits for a broker that is down or fenced",
         fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel`",
@@ -52,14 +54,14 @@ pub const CHECKS: &[Check] = &[
                 let moving = facts.under_way.iter().flatten();
                 let waits = moving.filter_map(|(name, moving)| {
                     let missing = moving.adding.iter().find(|node| !alive.contains(node))?;
-                    Some(Symptom::of(name.to_string(), format!("adds broker {missing}")))
+                    Some(Symptom::about(Target::Partition(name.clone()), format!("adds broker {missing}")))
                 });
                 waits.collect()
             },
         },
     },
     Check {
-        id: "A04",
+        id: CheckId::Rebalancing,
         severity: Severity::Information,
         title: "group is rebalancing",
         fix: "if this continues, run `kr group explain GROUP`",
@@ -70,7 +72,7 @@ pub const CHECKS: &[Check] = &[
                     .groups
                     .iter()
                     .filter(|group| group.problem.is_none() && is_rebalancing(&group.state));
-                groups.map(|group| Symptom::of(format!("group {}", group.id), &group.state)).collect()
+                groups.map(|group| Symptom::about(Target::Group(group.id.clone()), &group.state)).collect()
             },
         },
     },
@@ -83,8 +85,9 @@ fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
     for (name, settings) in facts.topic_configs.iter().filter(|(name, _)| !moving.contains(name.as_str())) {
         for key in REPLICAS {
             let set = settings.get(key).filter(|setting| setting.is_own && !setting.value.is_empty());
-            symptoms
-                .extend(set.map(|set| Symptom::of(format!("topic {name}"), format!("{key}={}", set.value))));
+            symptoms.extend(
+                set.map(|set| Symptom::about(Target::Topic(name.clone()), format!("{key}={}", set.value))),
+            );
         }
     }
     if under_way.is_empty() {
@@ -92,7 +95,7 @@ fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
             for key in RATES {
                 let set = settings.get(key).filter(|setting| setting.is_own);
                 symptoms.extend(
-                    set.map(|set| Symptom::of(format!("broker {id}"), format!("{key}={}", set.value))),
+                    set.map(|set| Symptom::about(Target::Broker(*id), format!("{key}={}", set.value))),
                 );
             }
         }

@@ -2,18 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::nodes::Disk;
+use crate::target::Target;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
-        id: "B01",
+        id: CheckId::FencedBroker,
         severity: Severity::Error,
         title: "broker is fenced",
         fix: "the broker is registered but not active: check its log, start it, or remove it with `kr broker unregister ID`",
@@ -22,13 +24,13 @@ pub const CHECKS: &[Check] = &[
             judge: |facts| {
                 let fenced = facts.brokers.iter().filter(|broker| broker.is_fenced == Some(true));
                 fenced
-                    .map(|broker| Symptom::of(format!("broker {}", broker.id), broker.address.to_string()))
+                    .map(|broker| Symptom::about(Target::Broker(broker.id), broker.address.to_string()))
                     .collect()
             },
         },
     },
     Check {
-        id: "B02",
+        id: CheckId::UnreachableBroker,
         severity: Severity::Error,
         title: "broker cannot be reached from this machine",
         fix: "start it if it is down; clients connect to every broker, so check its advertised.listeners, DNS and firewalls",
@@ -46,21 +48,21 @@ pub const CHECKS: &[Check] = &[
                             )
                         }
                     };
-                    Symptom::of(format!("broker {id}"), format!("{why}{leads}"))
+                    Symptom::about(Target::Broker(*id), format!("{why}{leads}"))
                 };
                 facts.unreachable.iter().map(symptom).collect()
             },
         },
     },
     Check {
-        id: "B06",
+        id: CheckId::MixedFeatures,
         severity: Severity::Warning,
         title: "brokers support different features",
         fix: "finish the rolling upgrade before you upgrade features",
         rule: Rule { needs: &[Data::Versions], judge: mixed_versions },
     },
     Check {
-        id: "B07",
+        id: CheckId::MissingRacks,
         severity: Severity::Warning,
         title: "only some brokers have a rack",
         fix: "set broker.rack on every broker; until then, replicas are placed without regard to racks",
@@ -76,12 +78,12 @@ pub const CHECKS: &[Check] = &[
                 if without.is_empty() || without.len() == facts.brokers.len() {
                     return Vec::new();
                 }
-                vec![Symptom::of("cluster", format!("without a rack: {}", without.join(",")))]
+                vec![Symptom::about(Target::Cluster, format!("without a rack: {}", without.join(",")))]
             },
         },
     },
     Check {
-        id: "B08",
+        id: CheckId::OutdatedFeature,
         severity: Severity::Information,
         title: "feature can be upgraded",
         fix: "all nodes support a higher level: see `kr feature list`",
@@ -93,8 +95,10 @@ pub const CHECKS: &[Check] = &[
 pub(crate) fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> Vec<Symptom> {
     let dirs =
         facts.nodes.log_dirs.iter().flat_map(|(broker, dirs)| dirs.iter().map(move |dir| (broker, dir)));
-    dirs.filter_map(|(broker, dir)| Some(Symptom::of(format!("broker {broker}:{}", dir.path), seen(dir)?)))
-        .collect()
+    dirs.filter_map(|(broker, dir)| {
+        Some(Symptom::about(Target::LogDir(*broker, dir.path.clone()), seen(dir)?))
+    })
+    .collect()
 }
 
 fn mixed_versions(facts: &Facts) -> Vec<Symptom> {
@@ -105,7 +109,7 @@ fn mixed_versions(facts: &Facts) -> Vec<Symptom> {
     let unlike = ranges.into_iter().filter(|(_, ranges)| ranges.len() > 1);
     let symptom = |(name, ranges): (&str, BTreeSet<(i16, i16)>)| {
         let ranges: Vec<String> = ranges.iter().map(|(min, max)| format!("{min}-{max}")).collect();
-        Symptom::of(format!("feature {name}"), format!("levels {}", ranges.join(" and ")))
+        Symptom::about(Target::Feature(name.to_owned()), format!("levels {}", ranges.join(" and ")))
     };
     unlike.map(symptom).collect()
 }
@@ -123,7 +127,10 @@ fn outdated_feature_levels(facts: &Facts) -> Vec<Symptom> {
     }
     let below = common.into_iter().filter_map(|(name, (max, now))| {
         let now = now.filter(|now| *now < max)?;
-        Some(Symptom::of(format!("feature {name}"), format!("at level {now}, all brokers support {max}")))
+        Some(Symptom::about(
+            Target::Feature(name.to_owned()),
+            format!("at level {now}, all brokers support {max}"),
+        ))
     });
     below.collect()
 }

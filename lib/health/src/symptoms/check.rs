@@ -1,8 +1,10 @@
 //! Checks of a cluster, and their findings.
 
-use kr_kafka::finding::{self, Symptom};
+use kr_kafka::finding;
 
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
+use crate::target::Target;
 
 /// Input and evaluation of a check.
 #[derive(Debug)]
@@ -14,7 +16,10 @@ pub struct Rule {
 }
 
 /// Check of a cluster.
-pub type Check = finding::Check<Rule>;
+pub type Check = finding::Check<Rule, CheckId>;
 
 /// Problem that a check found.
-pub type Finding = finding::Finding<Rule>;
+pub type Finding = finding::Finding<Rule, CheckId, Target>;
+
+/// Observation of a check.
+pub type Symptom = finding::Symptom<Target>;

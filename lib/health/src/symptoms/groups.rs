@@ -1,10 +1,12 @@
 //! Checks of the progress of groups. [`crate::GroupSummary`] has their problems.
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::kind::CauseKind;
+use crate::target::Target;
 
 /// Data that every check of groups needs.
 pub(crate) const GROUP_DATA: &[Data] = &[Data::Groups, Data::GroupProgress];
@@ -13,7 +15,7 @@ pub(crate) const LAG_DATA: &[Data] = &[Data::Topics, Data::Groups, Data::GroupPr
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[Check {
-    id: "G08",
+    id: CheckId::AbandonedTopic,
     severity: Severity::Information,
     title: "group has offsets in a topic that it no longer reads",
     fix: "its lag there keeps growing; run `kr offset delete GROUP --topic TOPIC`",
@@ -24,7 +26,7 @@ pub const CHECKS: &[Check] = &[Check {
 pub(crate) fn problems(facts: &Facts, kind: CauseKind) -> Vec<Symptom> {
     let symptoms = facts.groups.iter().filter_map(|group| {
         let problem = group.problem.as_ref().filter(|problem| problem.kind == kind)?;
-        let symptom = Symptom::of(format!("group {}", group.id), problem.evidence.join("; "));
+        let symptom = Symptom::about(Target::Group(group.id.clone()), problem.evidence.join("; "));
         Some(if problem.is_alarm { symptom } else { symptom.at(Severity::Information) })
     });
     symptoms.collect()
@@ -35,7 +37,10 @@ fn abandoned_topics(facts: &Facts) -> Vec<Symptom> {
     let abandoned = topics.filter(|(_, topic)| topic.is_abandoned);
     abandoned
         .map(|(group, topic)| {
-            Symptom::of(format!("group {}", group.id), format!("topic {}, lag {}", topic.topic, topic.lag))
+            Symptom::about(
+                Target::Group(group.id.clone()),
+                format!("topic {}, lag {}", topic.topic, topic.lag),
+            )
         })
         .collect()
 }

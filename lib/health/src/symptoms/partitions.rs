@@ -3,19 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Reason;
+use crate::check_id::CheckId;
+use crate::target::Target;
 use kr_client::cluster_view::{Partition, Topic};
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
 use crate::facts::{Data, Facts};
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
-        id: "P01",
+        id: CheckId::Offline,
         severity: Severity::Error,
         title: "partition without a leader",
         fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
@@ -25,7 +27,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P02",
+        id: CheckId::UnderMinIsr,
         severity: Severity::Error,
         title: "fewer replicas in sync than min.insync.replicas",
         fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
@@ -40,7 +42,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P03",
+        id: CheckId::AtMinIsr,
         severity: Severity::Warning,
         title: "in-sync replicas are at min.insync.replicas",
         fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
@@ -58,7 +60,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P04",
+        id: CheckId::UnderReplicated,
         severity: Severity::Warning,
         title: "under-replicated partition",
         fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
@@ -73,7 +75,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P05",
+        id: CheckId::SingleReplica,
         severity: Severity::Warning,
         title: "topic with one replica",
         fix: "losing one disk loses its records; run `kr topic set-rf TOPIC 3`",
@@ -83,7 +85,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P06",
+        id: CheckId::ReplicasBelowMinIsr,
         severity: Severity::Warning,
         title: "fewer replicas than min.insync.replicas",
         fix: "acks=all gives fewer copies than intended, and is rejected before Kafka 3.7; increase the replication factor",
@@ -93,7 +95,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P07",
+        id: CheckId::ReplicasAtMinIsr,
         severity: Severity::Warning,
         title: "replication factor equals min.insync.replicas",
         fix: "restarting any broker stops producers with acks=all; increase the replication factor",
@@ -103,7 +105,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P08",
+        id: CheckId::MinIsrOfOne,
         severity: Severity::Information,
         title: "min.insync.replicas=1 with several replicas",
         fix: "acks=all then guarantees a single copy; run `kr topic config set TOPIC min.insync.replicas=2`",
@@ -113,21 +115,21 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P09",
+        id: CheckId::SingleRack,
         severity: Severity::Warning,
         title: "all replicas in one rack",
         fix: "spread them over racks with `kr reassign plan racks`",
         rule: Rule { needs: &[Data::Topics], judge: one_rack },
     },
     Check {
-        id: "P10",
+        id: CheckId::LeadersNotPreferred,
         severity: Severity::Information,
         title: "partitions not led by their preferred leader",
         fix: "run `kr partition leaders elect --preferred --all`",
         rule: Rule { needs: &[Data::Topics], judge: leaders_not_preferred },
     },
     Check {
-        id: "P11",
+        id: CheckId::LeaderSkew,
         severity: Severity::Information,
         title: "broker leads many more partitions than others",
         fix: "balance the leaders with `kr reassign plan leaders`",
@@ -137,7 +139,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P12",
+        id: CheckId::ReplicaSkew,
         severity: Severity::Information,
         title: "broker has many more replicas than others",
         fix: "balance the replicas with `kr reassign plan rebalance`",
@@ -147,14 +149,14 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "P13",
+        id: CheckId::ReplicasOnUnknownBroker,
         severity: Severity::Error,
         title: "replicas on a broker that is not part of the cluster",
         fix: "bring that broker back, or move its replicas with `kr reassign plan drain ID`",
         rule: Rule { needs: &[Data::Topics], judge: replicas_on_unknown_brokers },
     },
     Check {
-        id: "P14",
+        id: CheckId::UnevenReplicas,
         severity: Severity::Warning,
         title: "partitions of a topic have different numbers of replicas",
         fix: "some tolerate fewer failures than others; give all the same number with `kr topic set-rf TOPIC N`",
@@ -198,7 +200,7 @@ fn of_partitions(
         if rest > 0 {
             seen.push_str(&format!("; and {rest} more partitions"));
         }
-        symptoms.push(Symptom::of(format!("topic {}", topic.name), seen));
+        symptoms.push(Symptom::about(Target::Topic(topic.name.clone()), seen));
     }
     symptoms
 }
@@ -209,7 +211,7 @@ fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Sympt
         let min = min_isr(facts, topic).map_or("unknown".to_owned(), |min| min.to_string());
         let seen =
             format!("replication factor {}, min.insync.replicas {min}", factor(facts, topic).unwrap_or(0));
-        Symptom::of(format!("topic {}", topic.name), seen)
+        Symptom::about(Target::Topic(topic.name.clone()), seen)
     };
     topics.map(symptom).collect()
 }
@@ -231,7 +233,7 @@ fn one_rack(facts: &Facts) -> Vec<Symptom> {
         let count = crowded.count();
         if count > 0 {
             let seen = format!("{count} of {} partitions", topic.partitions.len());
-            symptoms.push(Symptom::of(format!("topic {}", topic.name), seen));
+            symptoms.push(Symptom::about(Target::Topic(topic.name.clone()), seen));
         }
     }
     symptoms
@@ -248,7 +250,7 @@ fn leaders_not_preferred(facts: &Facts) -> Vec<Symptom> {
     if off * 10 <= all || off == 0 {
         return Vec::new();
     }
-    vec![Symptom::of("cluster", format!("{off} of {all} partitions"))]
+    vec![Symptom::about(Target::Cluster, format!("{off} of {all} partitions"))]
 }
 
 /// Reports brokers with at least 50 percent and 10 partitions more than the average.
@@ -265,7 +267,7 @@ fn skew(facts: &Facts, nodes: impl Fn(&Topic, &Partition) -> Vec<NodeId>, verb: 
     let is_far = |count: usize| count * 2 > mean * 3 && count > mean + 10;
     let far = counts.into_iter().filter(|(_, count)| is_far(*count));
     far.map(|(id, count)| {
-        Symptom::of(format!("broker {id}"), format!("{verb} {count}, the average is {mean}"))
+        Symptom::about(Target::Broker(id), format!("{verb} {count}, the average is {mean}"))
     })
     .collect()
 }
@@ -278,7 +280,7 @@ fn replicas_on_unknown_brokers(facts: &Facts) -> Vec<Symptom> {
             *missing.entry(*node).or_default() += 1;
         }
     }
-    let symptom = |(id, count)| Symptom::of(format!("broker {id}"), counted(count, "replica"));
+    let symptom = |(id, count)| Symptom::about(Target::Broker(id), counted(count, "replica"));
     missing.into_iter().map(symptom).collect()
 }
 
@@ -295,7 +297,7 @@ fn uneven_replicas(facts: &Facts) -> Vec<Symptom> {
             format!("{} with {}", counted(*count, "partition"), counted(*replicas, "replica"))
         };
         let seen = || counts.iter().map(part).collect::<Vec<_>>().join(", ");
-        (counts.len() > 1).then(|| Symptom::of(format!("topic {}", topic.name), seen()))
+        (counts.len() > 1).then(|| Symptom::about(Target::Topic(topic.name.clone()), seen()))
     };
     facts.topics.iter().filter_map(symptom).collect()
 }

@@ -1,13 +1,15 @@
 //! Checks of the metadata quorum.
 
+use crate::check_id::CheckId;
+use crate::target::Target;
 use crate::{FaultTolerance, ReplicaProgress, ReplicaState};
 use kr_client::admin::{QuorumReplica, QuorumStatus};
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
 use crate::facts::{Data, Facts};
 use crate::nodes::QuorumView;
 
@@ -17,14 +19,14 @@ const SKEW_MS: i64 = 5_000;
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
-        id: "Q01",
+        id: CheckId::LostQuorum,
         severity: Severity::Error,
         title: "the quorum has no leader, or does not answer",
         fix: "metadata cannot be changed; a majority of the voters must run and reach each other",
         rule: Rule {
             needs: &[Data::Quorum],
             judge: |facts| {
-                let silent = facts.silent_quorum.iter().map(|why| Symptom::of("quorum", why));
+                let silent = facts.silent_quorum.iter().map(|why| Symptom::about(Target::Quorum, why));
                 let leaderless =
                     of_quorum(facts, |q| q.leader.is_none().then(|| "no known leader".to_owned()));
                 let mut symptoms: Vec<Symptom> = silent.chain(leaderless).collect();
@@ -36,7 +38,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "Q02",
+        id: CheckId::VoterBehind,
         severity: Severity::Warning,
         title: "voter is behind",
         fix: "check its process, network and disk; see `kr quorum replication`",
@@ -44,24 +46,24 @@ pub const CHECKS: &[Check] = &[
             needs: &[Data::Quorum],
             judge: |facts| {
                 let margin = facts.quorum.as_ref().map(|quorum| FaultTolerance::of(quorum, None).describe());
-                let mut symptoms = behind(facts, |quorum| &quorum.voters, "voter");
+                let mut symptoms = behind(facts, |quorum| &quorum.voters, Target::Voter);
                 symptoms.iter_mut().for_each(|symptom| symptom.add(margin.as_deref().unwrap_or_default()));
                 symptoms
             },
         },
     },
     Check {
-        id: "Q03",
+        id: CheckId::ObserverBehind,
         severity: Severity::Warning,
         title: "observer is behind",
         fix: "a broker that is behind uses outdated metadata; see `kr quorum replication` and its log",
         rule: Rule {
             needs: &[Data::Quorum],
-            judge: |facts| behind(facts, |quorum| &quorum.observers, "observer"),
+            judge: |facts| behind(facts, |quorum| &quorum.observers, Target::Observer),
         },
     },
     Check {
-        id: "Q04",
+        id: CheckId::EvenVoters,
         severity: Severity::Information,
         title: "even number of voters",
         fix: "the last voter does not increase the number of tolerated failures; use an odd number",
@@ -76,7 +78,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "Q05",
+        id: CheckId::SingleVoter,
         severity: Severity::Warning,
         title: "single voter for several brokers",
         fix: "if it fails, metadata cannot be changed; run 3 controllers",
@@ -91,7 +93,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "Q06",
+        id: CheckId::ClockSkew,
         severity: Severity::Warning,
         title: "clocks differ",
         fix: "synchronize them with NTP; otherwise timestamps, retention and time lags are wrong",
@@ -111,7 +113,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "Q07",
+        id: CheckId::ZooKeeper,
         severity: Severity::Information,
         title: "metadata is stored in ZooKeeper",
         fix: "Apache Kafka 4.0 and newer require KRaft; see `kr migrate`",
@@ -119,7 +121,7 @@ pub const CHECKS: &[Check] = &[
             needs: &[],
             judge: |facts| {
                 if facts.is_zookeeper {
-                    vec![Symptom::of("cluster", "no metadata quorum")]
+                    vec![Symptom::about(Target::Cluster, "no metadata quorum")]
                 } else {
                     Vec::new()
                 }
@@ -127,24 +129,26 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "Q08",
+        id: CheckId::SplitQuorum,
         severity: Severity::Error,
         title: "bootstrap servers follow different quorums",
         fix: "check the list of servers; if it is right, nodes were formatted separately, and each part has its own topics",
         rule: Rule {
             needs: &[Data::Quorum],
-            judge: |facts| split_quorums(facts).into_iter().map(|seen| Symptom::of("quorum", seen)).collect(),
+            judge: |facts| {
+                split_quorums(facts).into_iter().map(|seen| Symptom::about(Target::Quorum, seen)).collect()
+            },
         },
     },
     Check {
-        id: "Q09",
+        id: CheckId::VoterDiskLost,
         severity: Severity::Warning,
         title: "voter has lost its disk",
         fix: "it runs with a new directory and has no vote; run `kr quorum remove ID`, then `kr quorum add ID`",
         rule: Rule {
             needs: &[Data::Quorum],
             judge: |facts| {
-                replaced_disks(facts).map(|(id, seen)| Symptom::of(format!("voter {id}"), seen)).collect()
+                replaced_disks(facts).map(|(id, seen)| Symptom::about(Target::Voter(id), seen)).collect()
             },
         },
     },
@@ -189,10 +193,14 @@ pub(crate) fn replaced_disks(facts: &Facts) -> impl Iterator<Item = (NodeId, Str
 
 fn of_quorum(facts: &Facts, seen: impl Fn(&QuorumStatus) -> Option<String>) -> Vec<Symptom> {
     let seen = facts.quorum.as_ref().and_then(seen);
-    seen.map(|seen| Symptom::of("quorum", seen)).into_iter().collect()
+    seen.map(|seen| Symptom::about(Target::Quorum, seen)).into_iter().collect()
 }
 
-fn behind(facts: &Facts, replicas: impl Fn(&QuorumStatus) -> &[QuorumReplica], role: &str) -> Vec<Symptom> {
+fn behind(
+    facts: &Facts,
+    replicas: impl Fn(&QuorumStatus) -> &[QuorumReplica],
+    role: fn(NodeId) -> Target,
+) -> Vec<Symptom> {
     let Some(quorum) = facts.quorum.as_ref().filter(|quorum| quorum.leader.is_some()) else {
         return Vec::new();
     };
@@ -208,7 +216,7 @@ fn behind(facts: &Facts, replicas: impl Fn(&QuorumStatus) -> &[QuorumReplica], r
                 None => "has not fetched from the leader".to_owned(),
             },
         };
-        Some(Symptom::of(format!("{role} {}", replica.id), seen))
+        Some(Symptom::about(role(replica.id), seen))
     };
     let followers = replicas(quorum).iter().filter(|replica| Some(replica.id) != quorum.leader);
     followers.filter_map(symptom).collect()

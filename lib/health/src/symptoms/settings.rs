@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::finding::Severity;
+use kr_wire::ids::NodeId;
 
-use super::check::{Check, Rule};
+use super::check::{Check, Rule, Symptom};
+use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
+use crate::target::Target;
 
 /// Configs that should be equal on all brokers, because clients depend on the broker that responds.
 const SHARED: [&str; 9] = [
@@ -23,14 +26,14 @@ const SHARED: [&str; 9] = [
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
-        id: "S01",
+        id: CheckId::UncleanElectionEnabled,
         severity: Severity::Warning,
         title: "unclean leader election is enabled",
         fix: "acknowledged records may be lost; set unclean.leader.election.enable=false unless you accept that",
         rule: Rule { needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs], judge: unclean },
     },
     Check {
-        id: "S02",
+        id: CheckId::AutoCreation,
         severity: Severity::Information,
         title: "topics are created automatically",
         fix: "a misspelled name creates a topic; set auto.create.topics.enable=false",
@@ -40,7 +43,7 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "S03",
+        id: CheckId::SingleReplicaByDefault,
         severity: Severity::Warning,
         title: "new topics get one replica",
         fix: "set default.replication.factor=3",
@@ -55,14 +58,14 @@ pub const CHECKS: &[Check] = &[
         },
     },
     Check {
-        id: "S04",
+        id: CheckId::DifferentSettings,
         severity: Severity::Warning,
         title: "brokers have different settings",
         fix: "the effective value depends on the broker that answers; set the same value on all brokers",
         rule: Rule { needs: &[Data::BrokerConfigs], judge: different_settings },
     },
     Check {
-        id: "S05",
+        id: CheckId::SingleInternalReplica,
         severity: Severity::Error,
         title: "internal topic has one replica",
         fix: "losing its broker stops groups or transactions; run `kr topic set-rf TOPIC 3`",
@@ -77,12 +80,12 @@ pub const CHECKS: &[Check] = &[
                         && topic.partitions.iter().any(|p| facts.target_replicas(topic, p).len() < 2)
                 };
                 let thin = facts.topics.iter().filter(is_thin);
-                thin.map(|topic| Symptom::of(format!("topic {}", topic.name), "1 replica")).collect()
+                thin.map(|topic| Symptom::about(Target::Topic(topic.name.clone()), "1 replica")).collect()
             },
         },
     },
     Check {
-        id: "S06",
+        id: CheckId::OffsetsNotCompacted,
         severity: Severity::Warning,
         title: "__consumer_offsets is not compacted",
         fix: "it grows without limit or loses offsets; set cleanup.policy=compact on it",
@@ -93,14 +96,16 @@ pub const CHECKS: &[Check] = &[
                     facts.topic_configs.get("__consumer_offsets").and_then(|c| c.get("cleanup.policy"));
                 let wrong = policy.filter(|policy| policy.value != "compact");
                 wrong
-                    .map(|policy| Symptom::of("topic __consumer_offsets", &policy.value))
+                    .map(|policy| {
+                        Symptom::about(Target::Topic("__consumer_offsets".to_owned()), &policy.value)
+                    })
                     .into_iter()
                     .collect()
             },
         },
     },
     Check {
-        id: "S07",
+        id: CheckId::NoOffsetsTopic,
         severity: Severity::Error,
         title: "no consumer group can work",
         fix: "__consumer_offsets cannot be created; start more brokers, or lower offsets.topic.replication.factor and restart",
@@ -127,22 +132,23 @@ fn unclean(facts: &Facts) -> Vec<Symptom> {
     let topics = facts.topic_configs.iter().filter(|(_, settings)| {
         settings.get(key).is_some_and(|setting| setting.is_own && setting.value == "true")
     });
-    symptoms.extend(topics.map(|(name, _)| Symptom::of(format!("topic {name}"), format!("{key}=true"))));
+    symptoms
+        .extend(topics.map(|(name, _)| Symptom::about(Target::Topic(name.clone()), format!("{key}=true"))));
     symptoms
 }
 
 /// Returns one observation for all brokers with a certain value.
 fn of_brokers(facts: &Facts, key: &str, is_so: impl Fn(&str) -> bool) -> Vec<Symptom> {
-    let with: Vec<(String, &str)> = facts
+    let with: Vec<(NodeId, &str)> = facts
         .nodes
         .configs
         .iter()
-        .filter_map(|(id, settings)| Some((id.to_string(), settings.get(key)?.value.as_str())))
+        .filter_map(|(id, settings)| Some((*id, settings.get(key)?.value.as_str())))
         .filter(|(_, value)| is_so(value))
         .collect();
     let Some((_, value)) = with.first() else { return Vec::new() };
-    let ids: Vec<&str> = with.iter().map(|(id, _)| id.as_str()).collect();
-    vec![Symptom::of(format!("brokers {}", ids.join(",")), format!("{key}={value}"))]
+    let ids = with.iter().map(|(id, _)| *id).collect();
+    vec![Symptom::about(Target::Brokers(ids), format!("{key}={value}"))]
 }
 
 fn different_settings(facts: &Facts) -> Vec<Symptom> {
@@ -157,7 +163,7 @@ fn different_settings(facts: &Facts) -> Vec<Symptom> {
         if values.len() > 1 {
             let seen: Vec<String> =
                 values.iter().map(|(value, ids)| format!("{value} on {}", ids.join(","))).collect();
-            symptoms.push(Symptom::of(key, seen.join("; ")));
+            symptoms.push(Symptom::about(Target::Config(key), seen.join("; ")));
         }
     }
     symptoms

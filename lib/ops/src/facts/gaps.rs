@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::Listing;
-use kr_health::Data;
 use kr_health::checks::Check;
+use kr_health::{CheckId, Data};
+use kr_text::list::comma_separated;
 
 use crate::report::{Failure, hidden_failure};
 
@@ -46,18 +47,19 @@ impl Gaps {
     }
 
     /// Returns the ids of the checks that lack data, and the failures, each with the checks that it affects.
-    pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<&'static str>, Vec<Failure>) {
+    pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<CheckId>, Vec<Failure>) {
         let (mut skipped, mut failures) = (BTreeSet::new(), Vec::new());
         for ((data, _), (failure, count)) in &self.0 {
             let affected =
                 checks.iter().filter(|check| check.rule.needs.iter().any(|need| data.contains(need)));
-            let ids: Vec<&'static str> = affected.map(|check| check.id).collect();
+            let ids: Vec<CheckId> = affected.map(|check| check.id).collect();
             if ids.is_empty() {
                 continue;
             }
             let more =
                 if *count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
-            let message = format!("{}{more}; skipped or incomplete: {}", failure.message, ids.join(","));
+            let message =
+                format!("{}{more}; skipped or incomplete: {}", failure.message, comma_separated(&ids));
             failures.push(Failure { message, ..failure.clone() });
             skipped.extend(ids);
         }

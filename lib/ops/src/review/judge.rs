@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
 use kr_health::checks::{self, Finding};
-use kr_health::{Cause, Facts, Family, Severity, diagnose};
+use kr_health::{Cause, CheckId, Facts, Family, Severity, Target, diagnose};
 use kr_text::count::counted;
 
 use super::state::{MIN_ISR, State};
@@ -17,10 +17,11 @@ use super::verdict::{PredictedPartition, Review, Risk, Warning};
 use super::{predict, wait};
 
 /// Checks whose findings in existing topics the steps report themselves, because they need a confirmation.
-const OF_STEPS: [&str; 3] = ["P01", "P02", "S01"];
+const OF_STEPS: [CheckId; 3] = [CheckId::Offline, CheckId::UnderMinIsr, CheckId::UncleanElectionEnabled];
 
 /// Checks for the degrees of one problem, the worst first.
-const DEGREES: [&str; 4] = ["P01", "P02", "P03", "P04"];
+const DEGREES: [CheckId; 4] =
+    [CheckId::Offline, CheckId::UnderMinIsr, CheckId::AtMinIsr, CheckId::UnderReplicated];
 
 /// Remembers the partitions that rejected writes before the changes, or that were reported.
 pub struct Judge<'a> {
@@ -185,13 +186,15 @@ fn new_causes(before: &Facts, after: &Facts) -> Vec<Cause> {
 }
 
 /// Returns the new warnings and errors of each check that these causes do not explain, those of the user's topics first.
-fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<&'static str, Vec<Finding>> {
+fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<CheckId, Vec<Finding>> {
     let all: Vec<_> = checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
     let known: BTreeSet<_> =
         checks::run(before, &all).into_iter().map(|old| (old.check.id, old.symptom.subject)).collect();
 
     let mut findings = checks::run(after, &all);
-    findings.sort_by_key(|finding| finding.symptom.subject.starts_with("topic __"));
+    findings.sort_by_key(
+        |finding| matches!(&finding.symptom.subject, Target::Topic(name) if name.starts_with("__")),
+    );
 
     let mut seen = BTreeSet::new();
     let mut by_check = BTreeMap::<_, Vec<_>>::new();
@@ -205,8 +208,10 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<&'s
             continue;
         }
 
-        let existed =
-            subject.strip_prefix("topic ").is_none_or(|name| predict::topic(before, name).is_some());
+        let existed = match subject {
+            Target::Topic(name) => predict::topic(before, name).is_some(),
+            _ => true,
+        };
         let is_reported =
             existed && OF_STEPS.contains(&id) || causes.iter().any(|cause| cause.explains(id, subject));
         if is_reported {
