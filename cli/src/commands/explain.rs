@@ -3,6 +3,7 @@
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
 use kr_health::{Cause, Data, Facts, Subject, causes_of, diagnose};
+use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::shell::operand;
 use kr_wire::ids::{NodeId, PartitionId};
@@ -71,7 +72,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         None => {
             let ignored = context.config.expectations.apply(&mut facts);
             ignored.iter().for_each(|ignored| context.note(ignored));
-            diagnose(&facts)
+            advice::diagnose(&facts)
         }
     };
     let failures = gaps.failures(&wanted.data);
@@ -110,11 +111,16 @@ fn causes_of_all(subjects: &[Subject], mut facts: Facts, context: &mut Context) 
     let mut causes: Vec<Cause> = Vec::new();
     for cause in own {
         if !causes.iter().any(|known| known.kind == cause.kind && known.target == cause.target) {
-            causes.push(if is_ignored { cause.noted() } else { cause });
+            causes.push(cause);
         }
     }
-    causes.sort_by_key(|cause| all.iter().position(|known| known.kind == cause.kind));
-    causes
+    causes.sort_by_key(|cause| {
+        all.iter().position(|known| known.kind == cause.kind && known.severity == cause.severity)
+    });
+    if is_ignored {
+        causes = causes.into_iter().map(Cause::noted).collect();
+    }
+    advise(&facts, causes)
 }
 
 /// Returns all objects with a name. A topic and a group often share one.

@@ -55,10 +55,10 @@ fn advice_in_a_document_acts_on_the_selected_cluster() {
     let user = user_with_other_context("-n 2 --topic orders:1:1");
     for format in ["table", "json", "jsonl", "yaml", "csv"] {
         let output = text(&user.kr(&["doctor", "--only", "P05", "-c", "test", "-o", format]).stdout);
-        assert!(output.contains("`kr topic set-rf TOPIC 3 -c test`"), "{output}");
+        assert!(output.contains("`kr topic set-rf TOPIC N -c test`"), "{output}");
     }
     let output = user.command(&["doctor", "--only", "P05"]).env("KR_CONTEXT", "test").output().unwrap();
-    assert!(text(&output.stdout).contains("`kr topic set-rf TOPIC 3 -c test`"), "{output:?}");
+    assert!(text(&output.stdout).contains("`kr topic set-rf TOPIC N -c test`"), "{output:?}");
 }
 
 #[test]

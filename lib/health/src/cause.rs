@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use crate::check_id::CheckId;
 use crate::kind::{CauseKind, Family};
+use crate::remedy::{Proposal, Remedy};
 use crate::target::Target;
 
 /// Numbers of the objects that a cause affects. A partition can count in several fields, and for several causes.
@@ -104,6 +105,8 @@ pub struct Cause {
     pub effects: Effects,
     /// Recommended steps, with commands in backticks.
     pub next: Vec<String>,
+    /// Change that becomes the last step if it passes the review.
+    pub proposal: Option<Proposal>,
     /// Objects that it concerns.
     pub scope: Scope,
 }
@@ -119,6 +122,7 @@ impl Cause {
             evidence: Vec::new(),
             effects: Effects::default(),
             next: Vec::new(),
+            proposal: None,
             scope: Scope::default(),
         }
     }
@@ -141,6 +145,10 @@ impl Cause {
     pub(crate) fn then(mut self, step: impl Into<String>) -> Self {
         self.next.push(step.into());
         self
+    }
+
+    pub(crate) fn proposing(self, purpose: &'static str, remedy: Remedy) -> Self {
+        Self { proposal: Some(Proposal { purpose, remedy, otherwise: None }), ..self }
     }
 
     pub(crate) fn on(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Self {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, TopicPartition};
+use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
 use kr_kafka::throttle_keys::RATES;
@@ -144,7 +144,7 @@ impl Facts {
     }
 
     /// Returns the facts about the nodes and these topics, without groups.
-    pub(crate) fn with_topics(&self, topics: Vec<Topic>) -> Self {
+    pub fn with_topics(&self, topics: Vec<Topic>) -> Self {
         let has = |name: &TopicPartition| {
             topics.iter().any(|topic| *topic.name == *name.topic && topic.partition(name.partition).is_some())
         };
@@ -152,9 +152,14 @@ impl Facts {
             |topic: &Topic| Some((topic.name.clone(), self.topic_configs.get(&topic.name)?.clone()));
         let mut history = self.history.clone();
         history.unclean_elections.retain(has);
+        let mut under_way = self.under_way.clone();
+        if let Some(moving) = &mut under_way {
+            moving.retain(|name, _| has(name));
+        }
 
         Self {
-            unknown: self.unknown.clone(),
+            // A topic that is missing in this selection may exist.
+            unknown: self.unknown.iter().copied().chain([Data::Topics]).collect(),
             no_answer: self.no_answer.clone(),
             brokers: self.brokers.clone(),
             unreachable: self.unreachable.clone(),
@@ -163,7 +168,7 @@ impl Facts {
             topic_configs: topics.iter().filter_map(configs).collect(),
             quorum: self.quorum.clone(),
             silent_quorum: self.silent_quorum.clone(),
-            under_way: self.under_way.clone(),
+            under_way,
             eligible: self.eligible.clone(),
             groups: Vec::new(),
             unread_groups: Vec::new(),
@@ -193,6 +198,14 @@ impl Facts {
     /// Returns the replicas that a partition has after a reassignment in progress.
     pub fn target_replicas(&self, topic: &Topic, partition: &Partition) -> Vec<NodeId> {
         self.reassignment(topic, partition).map_or_else(|| partition.replicas.clone(), Reassignment::target)
+    }
+
+    /// Returns all reassignments in progress.
+    pub fn reassignments(&self) -> Reassignments {
+        Reassignments {
+            under_way: self.under_way.clone().unwrap_or_default(),
+            is_unknown: self.under_way.is_none(),
+        }
     }
 
     /// Returns the reassignment of a partition.

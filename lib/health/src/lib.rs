@@ -22,6 +22,7 @@ pub mod nodes;
 pub mod partition;
 mod problems;
 mod quorum;
+mod remedy;
 mod stop;
 mod symptoms;
 mod target;
@@ -45,6 +46,7 @@ pub use partition::{
     AddedReplicas, BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,
 };
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
+pub use remedy::{Proposal, Remedy};
 pub use stop::StopEffect;
 pub use target::Target;
 pub use transaction::BlockingTransaction;

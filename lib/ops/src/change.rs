@@ -388,6 +388,17 @@ pub struct CompatibilityLevel {
 }
 
 impl Change {
+    /// Returns the steps that change the order of replicas and elect the first ones. Each move has its present leader.
+    pub fn reorder_and_elect(planned: &[(Move, Option<NodeId>)]) -> Vec<Self> {
+        let moves: Vec<Move> =
+            planned.iter().map(|(one, _)| one.clone()).filter(|one| one.from != one.to).collect();
+        let elected = planned
+            .iter()
+            .filter(|(one, leader)| one.to.first() != leader.as_ref())
+            .map(|(one, _)| one.partition.clone());
+        vec![moves.into(), Self::ElectLeaders(Election::Preferred, elected.collect())]
+    }
+
     /// Returns true if the step changes the schema registry, and not the brokers.
     pub fn is_of_registry(&self) -> bool {
         matches!(self, Self::RegisterSchemas(_) | Self::DeleteSchemas(_) | Self::SetCompatibility(_))

@@ -5,12 +5,13 @@
 //! - [`error`], [`report`], [`observer`] and [`change`] are the types that all operations use.
 //! - [`topic`], [`partition`], [`cluster`], [`config`], [`acl`], [`group`] and [`reassign`] read and change one kind of
 //!   resource.
-//! - [`review`] determines the risk, warnings and refusals of every change.
+//! - [`review`] determines the risk, warnings and refusals of every change. [`advice`] applies it to the remedies of the diagnosis.
 //! - [`manifest`] parses and compares cluster files. [`export`] and [`apply`] connect them to a cluster.
-//! - [`undo`], [`doctor`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
+//! - [`undo`], [`facts`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
 //! - [`resend`] sends dead letters back.
 
 pub mod acl;
+pub mod advice;
 pub mod apply;
 pub mod change;
 pub mod cluster;

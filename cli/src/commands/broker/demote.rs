@@ -1,7 +1,7 @@
 //! `kr broker demote`: moves the leadership of all partitions off brokers, without copying data.
 
 use kr_client::ErrorCode;
-use kr_client::admin::{Election, Listing};
+use kr_client::admin::Listing;
 use kr_ops::reassign::ids;
 use kr_ops::reassign::order::demote;
 use kr_ops::report::hidden_failure;
@@ -63,13 +63,9 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     let Report { items: planned, mut failures, .. } =
         demote(&topics, &client.reassignments_of(&topics).await, &brokers);
     failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
-    let moves: Vec<_> = planned.iter().map(|(one, _)| one.clone()).filter(|one| one.from != one.to).collect();
-    let elected = planned
-        .iter()
-        .filter(|(one, leader)| one.to.first() != leader.as_ref())
-        .map(|(one, _)| one.partition.clone());
+
     let intent = Intent {
-        changes: vec![moves.into(), Change::ElectLeaders(Election::Preferred, elected.collect())],
+        changes: Change::reorder_and_elect(&planned),
         action: Some(format!("move the leadership off broker {}", comma_separated(&brokers))),
         targets: Some(planned.iter().map(|(one, _)| one.partition.to_string()).collect()),
         ..Intent::default()

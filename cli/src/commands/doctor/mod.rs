@@ -6,8 +6,9 @@ mod rows;
 use std::collections::BTreeSet;
 
 use kr_health::checks::{self, Check, Finding};
-use kr_health::{Cause, CheckId, diagnose};
+use kr_health::{Cause, CheckId};
 use kr_kafka::finding::Severity;
+use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
 
 use self::overview::Overview;

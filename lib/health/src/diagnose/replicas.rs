@@ -75,7 +75,9 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
             }
 
             if !is_explained && replication.is_under_min(min_isr) == Some(true) {
-                let cause = first_of_its_kind(causes, unwritable::of(facts, topic, partition));
+                let cause = find_or_add(causes, unwritable::kind_of(partition), || {
+                    unwritable::of(facts, topic, partition)
+                });
                 judged.count_for(cause, facts);
             }
         }
@@ -86,11 +88,11 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     }
 }
 
-/// Returns the known cause of the same kind, or else adds this one.
-fn first_of_its_kind(causes: &mut Vec<Cause>, cause: Cause) -> &mut Cause {
-    let index = causes.iter().position(|known| known.kind == cause.kind).unwrap_or(causes.len());
+/// Returns the known cause of a kind, or else adds a new one.
+fn find_or_add(causes: &mut Vec<Cause>, kind: CauseKind, create: impl FnOnce() -> Cause) -> &mut Cause {
+    let index = causes.iter().position(|known| known.kind == kind).unwrap_or(causes.len());
     if index == causes.len() {
-        causes.push(cause);
+        causes.push(create());
     }
     &mut causes[index]
 }

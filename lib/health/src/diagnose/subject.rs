@@ -5,7 +5,7 @@ use kr_kafka::topic_name::CONSUMER_OFFSETS;
 
 use super::diagnose;
 use crate::cause::{Cause, Effects, Subject};
-use crate::facts::{Data, Facts};
+use crate::facts::Facts;
 
 /// Returns those of a cluster's `causes` that concern an object. Their effects and their advice cover only that object.
 pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Cause> {
@@ -23,7 +23,11 @@ pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Caus
             same_kind().find(|own| own.scope.nodes.is_empty() && !own.kind.is_of_group())
         });
         match own {
-            Some(own) => Cause { severity: cause.severity, ..own.clone() },
+            Some(own) => {
+                // The remedy for a broker changes all of its partitions.
+                let proposal = if cause.scope.nodes.is_empty() { &own.proposal } else { &cause.proposal };
+                Cause { severity: cause.severity, proposal: proposal.clone(), ..own.clone() }
+            }
             None => Cause { effects: Effects::default(), ..cause.clone() },
         }
     };
@@ -54,10 +58,7 @@ fn facts_of(subject: &Subject, facts: &Facts) -> Facts {
         }
     };
 
-    let mut own = facts.with_topics(topics);
-    // The offsets topic is missing only from this selection.
-    own.unknown.insert(Data::Topics);
-    Facts { groups, unread_groups, ..own }
+    Facts { groups, unread_groups, ..facts.with_topics(topics) }
 }
 
 #[cfg(test)]
@@ -86,6 +87,7 @@ mod tests {
         let of_topic = causes_of(&Subject::Topic("orders".into()), &facts, &all).remove(0);
         assert_eq!(of_topic.summary(), "broker 3 is down: 3 partitions under-replicated");
         assert!(!of_topic.next.concat().contains("cache"), "{of_topic:?}");
+        assert_eq!(of_topic.proposal, None, "the offline partition of the other topic comes first");
 
         let first = Subject::Partition(TopicPartition::new("orders", PartitionId(0)));
         assert_eq!(causes_of(&first, &facts, &all)[0].effects.under_replicated, 1);

@@ -292,7 +292,7 @@ impl PartitionFinding {
             Reason::FallingBehind { .. } => {
                 format!("check the network, the disks and the replication throttle of {broker}")
             }
-            Reason::Throttled { .. } => "raise the throttle, or clear it with `kr throttle clear`".to_owned(),
+            Reason::Throttled { .. } => "raise the throttle, or remove it; see `kr throttle list`".to_owned(),
             Reason::NotFetching { .. } => {
                 format!("check {broker} for a failed log directory, a stopped replica fetcher or a throttle")
             }

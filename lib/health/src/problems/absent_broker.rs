@@ -10,6 +10,7 @@ use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::Process;
 use crate::partition::{BrokerState, PartitionFinding, Reason};
+use crate::remedy::{Proposal, Remedy};
 
 pub(super) const DOWN: Problem = Problem::of_cluster(40, &[]);
 pub(super) const FROZEN: Problem = Problem::of_cluster(50, &[]);
@@ -55,7 +56,8 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         let doubt = "it is not fenced: it has just failed, or only this machine cannot reach it";
         return cause
             .because([doubt.to_owned()])
-            .then("check its process and its advertised.listeners: `kr context doctor`");
+            .then("check its process and its advertised.listeners: `kr context doctor`")
+            .proposing("if clients cannot reach it either, move its leadership", Remedy::Demote(id));
     }
 
     let address = facts.brokers.iter().find(|broker| broker.id == id).map(|broker| &broker.address);
@@ -68,52 +70,37 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     if is_only_late { cause.then("if it is only slow, allow more time with --timeout") } else { cause }
 }
 
-/// Adds the steps that depend on the partitions which the broker affects.
+/// Adds the next step of the recovery from a lost broker. Its replicas are replaced last: an offline partition cannot be
+/// copied, and a move onto the broker never ends.
 pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
     let Some(&id) = cause.scope.nodes.first() else { return };
-    if cause.kind == CauseKind::BrokerDown && !cause.scope.partitions.is_empty() {
-        cause.next.push(format!("if it will not return, {}", without_broker(facts, cause, id)));
-    }
-    if cause.kind == CauseKind::BrokerUnreachable && has_successor(facts, id) {
-        cause
-            .next
-            .push(format!("if clients cannot reach it either, move its leadership: `kr broker demote {id}`"));
-    }
-}
-
-/// Returns true if another broker can take over a partition that this one leads.
-fn has_successor(facts: &Facts, id: NodeId) -> bool {
-    let mut led = facts.partitions().filter(|(_, partition)| partition.leader == Some(id));
-    led.any(|(_, partition)| partition.isr.iter().any(|other| facts.broker_state(*other) == BrokerState::Up))
-}
-
-/// Returns the next step of the recovery from a lost broker. Its replicas are replaced last: an offline partition cannot
-/// be copied, and a move onto the broker never ends.
-fn without_broker(facts: &Facts, cause: &Cause, id: NodeId) -> String {
-    let hosted = || facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
-
-    if let Some((topic, offline)) = hosted().find(|(_, partition)| partition.leader.is_none()) {
-        let name = format!("{}-{}", topic.name, offline.id);
-        return format!("see what is left: `kr partition explain {}`", operand(&name));
-    }
-    if cause.effects.stalled_reassignments > 0 {
-        return "cancel the moves onto it: `kr reassign cancel --stalled`".to_owned();
+    if cause.kind != CauseKind::BrokerDown || cause.scope.partitions.is_empty() {
+        return;
     }
 
-    let can_drain = hosted()
-        .all(|(_, partition)| facts.in_service().any(|broker| !partition.replicas.contains(&broker.id)));
-    if can_drain {
-        format!("replace its replicas: `kr reassign plan drain {id} --out plan.json`")
+    let mut hosted = facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
+    if let Some((topic, offline)) = hosted.find(|(_, partition)| partition.leader.is_none()) {
+        let name = operand(&format!("{}-{}", topic.name, offline.id));
+        cause.next.push(format!("if it will not return, see what is left: `kr partition explain {name}`"));
+    } else if cause.effects.stalled_reassignments > 0 {
+        cause.proposal = Some(Proposal {
+            purpose: "if it will not return, cancel the moves onto it",
+            remedy: Remedy::CancelStalledMoves,
+            otherwise: Some("see the moves that wait for it: `kr reassign status`"),
+        });
     } else {
-        "start an empty broker with the same id".to_owned()
+        cause.proposal = Some(Proposal {
+            purpose: "if it will not return, replace its replicas",
+            remedy: Remedy::Drain(id),
+            otherwise: Some("if it will not return, start an empty broker with the same id"),
+        });
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::tests::{healthy, orders, partition};
-    use crate::diagnose;
+    use crate::checks::tests::healthy;
     use crate::diagnose::tests::{fence, summaries};
 
     #[test]
@@ -127,33 +114,6 @@ mod tests {
             let mut facts = healthy();
             fence(&mut facts, 3, process);
             assert_eq!(summaries(&facts), [format!("broker 3 is {state}: 4 partitions under-replicated")]);
-        }
-    }
-
-    #[test]
-    fn drain_is_advised_only_if_another_broker_can_take_the_replicas() {
-        for (replicas, advice) in
-            [(&[1, 2, 3][..], "an empty broker with the same id"), (&[1, 3], "plan drain 3")]
-        {
-            let mut facts = healthy();
-            facts.topics[0].partitions = vec![partition(0, &[1, 2])];
-            orders(&mut facts).partitions = vec![partition(0, replicas)];
-            fence(&mut facts, 3, Process::Down);
-
-            let steps = diagnose(&facts).remove(0).next;
-            assert!(steps[1].contains(advice), "{steps:?}");
-        }
-    }
-
-    #[test]
-    fn unreachable_broker_is_demoted_only_if_another_one_can_lead() {
-        for (replicas, is_advised) in [(&[3, 1][..], true), (&[3], false), (&[1, 3], false)] {
-            let mut facts = healthy();
-            orders(&mut facts).partitions = vec![partition(0, replicas)];
-            facts.unreachable.insert(NodeId(3), "refused".to_owned());
-
-            let steps = diagnose(&facts).remove(0).next.concat();
-            assert_eq!(steps.contains("`kr broker demote 3`"), is_advised, "{replicas:?}");
         }
     }
 }

@@ -8,6 +8,7 @@ use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
+use crate::remedy::Remedy;
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(105, &[]);
 
@@ -32,7 +33,8 @@ fn of_broker(facts: &Facts, id: NodeId) -> Option<Cause> {
             "possible: crashes, long garbage collections, a slow disk, or its link to the controller"
                 .to_owned(),
         ])
-        .then(format!("look in its log; meanwhile, move its leadership: `kr broker demote {id}`"));
+        .then("look in its log; `kr pulse -o wide` lists the times")
+        .proposing("meanwhile, move its leadership", Remedy::Demote(id));
     Some(cause.on([id]))
 }
 

@@ -17,27 +17,33 @@ pub(crate) fn find(facts: &Facts, links: &Links<'_>) -> Option<Explained> {
             let topic = &*partition.name.topic;
             let id = partition.name.partition;
             if let Some(rate) = facts.follower_throttle(topic, id, link.follower) {
-                return Some(of_follower(*link, rate, links));
+                return Some(of_follower(facts, *link, rate, links));
             }
             if let Some(rate) = facts.leader_throttle(topic, id, link.leader) {
-                return Some(of_leader(*link, rate, links));
+                return Some(of_leader(facts, *link, rate, links));
             }
         }
     }
     None
 }
 
-const ADVICE: &str = "raise the throttle, or remove it: `kr throttle clear --stale`";
+/// Advises to remove the throttle only if no reassignment needs it.
+fn advice(facts: &Facts) -> &'static str {
+    match &facts.under_way {
+        Some(moving) if moving.is_empty() => "raise the throttle, or remove it: `kr throttle clear --stale`",
+        _ => "raise the throttle, which a reassignment may need; see `kr throttle list`",
+    }
+}
 
-fn of_follower(Link { follower, .. }: Link, rate: u64, links: &Links<'_>) -> Explained {
+fn of_follower(facts: &Facts, Link { follower, .. }: Link, rate: u64, links: &Links<'_>) -> Explained {
     let name = format!("broker {follower}");
     let cause = Cause::new(CauseKind::Throttle, &name, format!("a replication throttle holds {name} back"))
         .because([format!("its replicas that are out of sync may copy {}/s", human_bytes(rate))])
-        .then(ADVICE);
+        .then(advice(facts));
     links.explain(cause.on([follower]), |link| link.follower == follower)
 }
 
-fn of_leader(Link { leader, .. }: Link, rate: u64, links: &Links<'_>) -> Explained {
+fn of_leader(facts: &Facts, Link { leader, .. }: Link, rate: u64, links: &Links<'_>) -> Explained {
     let name = format!("broker {leader}");
     let cause = Cause::new(
         CauseKind::Throttle,
@@ -45,7 +51,7 @@ fn of_leader(Link { leader, .. }: Link, rate: u64, links: &Links<'_>) -> Explain
         format!("a replication throttle holds the followers of {name} back"),
     )
     .because([format!("it sends {}/s to replicas that are out of sync", human_bytes(rate))])
-    .then(ADVICE);
+    .then(advice(facts));
     links.explain(cause.on([leader]), |link| link.leader == leader)
 }
 
@@ -85,5 +91,14 @@ mod tests {
             facts.nodes.throttled_leaders.insert("orders".to_owned(), listed.to_owned());
             assert_eq!(diagnose(&facts)[0].kind, kind, "{listed}");
         }
+    }
+
+    #[test]
+    fn throttle_that_a_reassignment_needs_is_not_to_be_removed() {
+        let mut facts = lagging(&[(2, 1)]);
+        assert!(super::advice(&facts).contains("clear --stale"));
+
+        crate::checks::tests::moving(&mut facts, 4);
+        assert!(!super::advice(&facts).contains("clear"));
     }
 }

@@ -78,7 +78,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::SingleReplica,
         severity: Severity::Warning,
         title: "topic with one replica",
-        fix: "losing one disk loses its records; run `kr topic set-rf TOPIC 3`",
+        fix: "losing one disk loses its records; add replicas with `kr topic set-rf TOPIC N`",
         rule: Rule {
             needs: &[Data::Topics],
             judge: |facts| of_topics(facts, |f, t| factor(f, t) == Some(1) && f.in_service().count() > 1),
@@ -152,7 +152,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::ReplicasOnUnknownBroker,
         severity: Severity::Error,
         title: "replicas on a broker that is not part of the cluster",
-        fix: "bring that broker back, or move its replicas with `kr reassign plan drain ID`",
+        fix: "bring that broker back, or replace it; `kr explain ID` says how",
         rule: Rule { needs: &[Data::Topics], judge: replicas_on_unknown_brokers },
     },
     Check {
@@ -250,7 +250,13 @@ fn leaders_not_preferred(facts: &Facts) -> Vec<Symptom> {
     if off * 10 <= all || off == 0 {
         return Vec::new();
     }
-    vec![Symptom::about(Target::Cluster, format!("{off} of {all} partitions"))]
+
+    let symptom = Symptom::about(Target::Cluster, format!("{off} of {all} partitions"));
+    if facts.unreachable.is_empty() {
+        vec![symptom]
+    } else {
+        vec![symptom.with_fix("elect the preferred leaders when all brokers answer again")]
+    }
 }
 
 /// Reports brokers with at least 50 percent and 10 partitions more than the average.

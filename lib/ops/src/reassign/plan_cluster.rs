@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{Listing, LogDir, TopicPartition};
+use kr_client::admin::{ClusterNode, Listing, LogDir, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Attempt, Client, Error, ErrorCode};
+use kr_health::Facts;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
@@ -22,12 +23,7 @@ const UNKNOWN_REASSIGNMENTS: &str = "partitions with replicas out of sync may be
 pub async fn describe_cluster(client: &Client, observer: &mut dyn Observer) -> Result<PlanCluster, OpsError> {
     let cluster = client.describe_cluster().await?;
     let mut plan_cluster = PlanCluster::default();
-    for broker in cluster.brokers {
-        let is_usable = broker.is_fenced != Some(true);
-        plan_cluster
-            .brokers
-            .insert(broker.id, PlanBroker { rack: broker.rack, is_usable, is_cordoned: false });
-    }
+    add_brokers(&mut plan_cluster, &cluster.brokers);
     let topics = client.list_topics().await?;
     plan_cluster.reassignments = client.reassignments_of(&topics).await;
     if plan_cluster.reassignments.is_unknown {
@@ -38,6 +34,27 @@ pub async fn describe_cluster(client: &Client, observer: &mut dyn Observer) -> R
         add(&mut plan_cluster, &topic, &sizes);
     }
     Ok(plan_cluster)
+}
+
+impl From<&Facts> for PlanCluster {
+    /// Converts the facts of the diagnosis, which have neither sizes nor cordons.
+    fn from(facts: &Facts) -> Self {
+        let mut plan_cluster = Self { reassignments: facts.reassignments(), ..Self::default() };
+        add_brokers(&mut plan_cluster, &facts.brokers);
+        for topic in &facts.topics {
+            add(&mut plan_cluster, topic, &BTreeMap::new());
+        }
+        plan_cluster
+    }
+}
+
+fn add_brokers(plan_cluster: &mut PlanCluster, brokers: &[ClusterNode]) {
+    for broker in brokers {
+        let is_usable = broker.is_fenced != Some(true);
+        plan_cluster
+            .brokers
+            .insert(broker.id, PlanBroker { rack: broker.rack.clone(), is_usable, is_cordoned: false });
+    }
 }
 
 /// Returns an error if one of these topics is missing in the state because this user may not describe it.

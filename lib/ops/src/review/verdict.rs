@@ -181,6 +181,11 @@ impl Review {
         self.all_warnings().flat_map(|warning| warning.keys.clone()).chain([PREDICTED.to_owned()]).collect()
     }
 
+    /// Returns true if the changes are not refused, and have no harmful consequence.
+    pub fn is_harmless(&self) -> bool {
+        self.refusals.is_empty() && self.all_warnings().all(|warning| warning.is_advice)
+    }
+
     fn all_warnings(&self) -> impl Iterator<Item = &Warning> {
         self.warnings.iter().flatten()
     }

@@ -11,8 +11,9 @@ use kr_client::Address;
 use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::nodes::{NodeFacts, Setting};
-use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
+use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of};
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
+use kr_ops::advice::{advise, diagnose};
 use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 
 use super::{ClusterState, history};
@@ -68,7 +69,7 @@ impl ClusterState {
             topic_with(&entry.columns, own.into_iter())
         });
         let facts = self.facts_with(topics.into_iter().collect(), Vec::new());
-        causes_of(&Subject::Partition(partition.clone()), &facts, self.causes())
+        advise(&facts, causes_of(&Subject::Partition(partition.clone()), &facts, self.causes()))
     }
 
     /// Returns the brokers in service that do not answer at their address, with the reasons.
