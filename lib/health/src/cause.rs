@@ -33,6 +33,11 @@ pub struct Effects {
 }
 
 impl Effects {
+    /// Returns true if some partition takes no writes with acks=all.
+    pub(crate) fn stops_writes(self) -> bool {
+        self.offline + self.silent_leader + self.under_min_isr > 0
+    }
+
     /// Describes the effects that occur, the worst first.
     pub fn describe(self) -> Vec<String> {
         let all = [

@@ -235,7 +235,12 @@ impl Facts {
     /// Returns the state of a broker.
     pub fn broker_state(&self, id: NodeId) -> BrokerState {
         match self.brokers.iter().find(|broker| broker.id == id) {
-            _ if self.history.shut_down.contains(&id) => BrokerState::ShutDown,
+            broker
+                if broker.is_none_or(|broker| broker.is_fenced == Some(true))
+                    && self.history.is_shut_down(id) =>
+            {
+                BrokerState::ShutDown
+            }
             None if self.brokers.is_empty() => BrokerState::Unknown,
             None => BrokerState::Missing,
             Some(broker) if broker.is_fenced == Some(true) => BrokerState::Fenced,

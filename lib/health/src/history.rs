@@ -6,13 +6,13 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
-/// Time that a broker may take to shut down, and to catch up after its return.
-const RESTART_TAKES: Duration = Duration::from_secs(120);
+/// Time that a broker may take for each step of a restart: to shut down, to start, and to catch up.
+pub(crate) const RESTART_TAKES: Duration = Duration::from_secs(120);
 
 /// Recent events in a cluster.
 #[derive(Clone, Debug, Default)]
 pub struct History {
-    /// Partitions of the unclean elections of the last hour, newest first.
+    /// Partitions of the unclean elections in [`Self::UNCLEAN_FOR`], newest first.
     pub unclean_elections: Vec<TopicPartition>,
     /// Number of controller changes in [`Self::WINDOW`].
     pub controller_changes: usize,
@@ -49,6 +49,8 @@ pub enum BrokerStep {
 impl History {
     /// Period in which repeated events are counted.
     pub const WINDOW: Duration = Duration::from_secs(600);
+    /// Time for which an unclean election is reported.
+    pub const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
     fn events_of(&self, id: NodeId) -> Vec<BrokerEvent> {
         self.broker_events.iter().copied().filter(|event| event.broker == id).collect()
@@ -65,13 +67,30 @@ impl History {
         count
     }
 
-    /// Returns true if a broker has just begun a controlled shutdown, or has just returned from one.
+    /// Returns the steps of a broker without repetitions. One that registers again is fenced a second time.
+    fn steps_of(&self, id: NodeId) -> Vec<BrokerStep> {
+        let mut steps: Vec<BrokerStep> = self.events_of(id).iter().map(|event| event.step).collect();
+        steps.dedup();
+        steps
+    }
+
+    /// Returns true if a broker is fenced after a controlled shutdown.
+    pub(crate) fn is_shut_down(&self, id: NodeId) -> bool {
+        self.shut_down.contains(&id)
+            || self.steps_of(id).ends_with(&[BrokerStep::ShuttingDown, BrokerStep::Fenced])
+    }
+
+    /// Returns true if a broker has just taken a step of a clean restart.
     pub(crate) fn is_restarting(&self, id: NodeId) -> bool {
         use BrokerStep::{Fenced, ShuttingDown, Unfenced};
 
-        let events = self.events_of(id);
-        let steps: Vec<BrokerStep> = events.iter().map(|event| event.step).collect();
+        let mut events = self.events_of(id);
+        events.dedup_by_key(|event| event.step);
         let is_recent = events.last().is_some_and(|last| last.age < RESTART_TAKES);
-        is_recent && matches!(steps[..], [.., ShuttingDown] | [.., ShuttingDown, Fenced, Unfenced])
+        is_recent
+            && matches!(
+                self.steps_of(id)[..],
+                [.., ShuttingDown] | [.., ShuttingDown, Fenced] | [.., ShuttingDown, Fenced, Unfenced]
+            )
     }
 }

@@ -86,7 +86,7 @@ impl JudgedPartition<'_> {
         }
         effects.stalled_reassignments += usize::from(replication.adding.iter().any(|id| nodes.contains(id)));
 
-        if effects.offline + effects.silent_leader + effects.under_min_isr > 0 {
+        if effects.stops_writes() {
             cause.severity = Severity::Error;
         }
     }

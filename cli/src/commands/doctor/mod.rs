@@ -6,7 +6,7 @@ mod rows;
 use std::collections::BTreeSet;
 
 use kr_health::checks::{self, Check, Finding};
-use kr_health::{Cause, CheckId};
+use kr_health::{Cause, CauseKind, CheckId};
 use kr_kafka::finding::Severity;
 use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
@@ -90,7 +90,15 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         counted(facts.brokers.len(), "broker"),
         counted(facts.topics.len(), "topic"),
     ));
-    Ok(if worst.is_some_and(|worst| worst >= args.fail_on) { Exit::CONDITION } else { exit })
+    if worst.is_none_or(|worst| worst < args.fail_on) {
+        return Ok(exit);
+    }
+
+    // Scripts run this command to decide whether they can restart the next broker.
+    if causes.iter().any(|cause| cause.kind == CauseKind::BrokerDown && !cause.is_alarm()) {
+        context.note("the checks fail until every broker is back");
+    }
+    Ok(Exit::CONDITION)
 }
 
 /// Returns the checks with these ids, ignoring case, or all checks without ids.

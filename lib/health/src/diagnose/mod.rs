@@ -50,6 +50,7 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
     replicas::add(facts, &mut causes);
     for cause in &mut causes {
         absent_broker::advise(facts, cause);
+        absent_broker::excuse_restart(facts, cause);
     }
 
     no_offsets_topic::add(facts, &mut causes);
@@ -66,8 +67,8 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
 /// Returns the key by which causes are sorted.
 fn urgency(cause: &Cause) -> impl Ord + use<> {
     let is_note = !cause.is_alarm();
-    // A group without members can be a service whose consumers have all died.
-    let is_minor_note = is_note && cause.kind != CauseKind::StoppedGroup;
+    // A group without members can be a service whose consumers have all died, and a stopped broker may not return.
+    let is_minor_note = is_note && !matches!(cause.kind, CauseKind::StoppedGroup | CauseKind::BrokerDown);
     // Past elections come after what is wrong now, which often has caused them.
     let is_past = cause.kind.family() == Family::Past;
     (is_note, is_minor_note, is_past, Reverse(cause.severity), cause.kind.problem().rank)

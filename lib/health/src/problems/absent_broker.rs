@@ -1,12 +1,15 @@
 //! A broker is out of service. A connection attempt tells whether it is down, frozen, cut off or only out of reach.
 
+use kr_kafka::finding::Severity;
+use kr_text::duration::show_duration;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::check_id::CheckId;
-use crate::facts::Facts;
+use crate::facts::{Data, Facts};
+use crate::history::RESTART_TAKES;
 use crate::kind::CauseKind;
 use crate::nodes::Process;
 use crate::partition::{BrokerState, PartitionFinding, Reason};
@@ -37,6 +40,7 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         (BrokerState::ShutDown, None | Some(Process::Down)) => {
             (CauseKind::BrokerDown, "is down after a clean shutdown")
         }
+        (BrokerState::ShutDown, _) if facts.history.is_restarting(id) => return restarting(id),
         _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
         (BrokerState::Silent(_), _) if !is_missed || process != Some(&Process::Down) => {
@@ -70,6 +74,42 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     if is_only_late { cause.then("if it is only slow, allow more time with --timeout") } else { cause }
 }
 
+/// Returns the cause for a broker whose process is still ending, or is starting again.
+fn restarting(id: NodeId) -> Cause {
+    let name = format!("broker {id}");
+    let mut cause =
+        Cause::new(CauseKind::BrokerDown, &name, format!("{name} is down after a clean shutdown"))
+            .because(["its process may be stopping or starting".to_owned()])
+            .then("once it has started, run `kr wait --for isr-full`")
+            .on([id]);
+    cause.scope.checks.extend(EFFECTS);
+    cause
+}
+
+/// Turns the cause into a note while a clean restart explains it, and all partitions take writes.
+pub(crate) fn excuse_restart(facts: &Facts, cause: &mut Cause) {
+    let is_restart = cause.kind == CauseKind::BrokerDown
+        && cause
+            .scope
+            .nodes
+            .iter()
+            .all(|id| facts.history.is_shut_down(*id) && facts.history.is_restarting(*id));
+    if !is_restart || cause.effects.stops_writes() {
+        return;
+    }
+
+    let mut affected =
+        facts.topics.iter().filter(|topic| cause.scope.partitions.contains_key(topic.name.as_str()));
+    if facts.unknown.contains(&Data::TopicConfigs) && affected.any(|topic| facts.min_isr(topic).is_none()) {
+        return;
+    }
+    cause.severity = Severity::Information;
+    cause.evidence.push(format!(
+        "this may be a restart, so it is an alarm only after {}",
+        show_duration(RESTART_TAKES)
+    ));
+}
+
 /// Adds the next step of the recovery from a lost broker. Its replicas are replaced last: an offline partition cannot be
 /// copied, and a move onto the broker never ends.
 pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
@@ -100,8 +140,9 @@ pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::tests::healthy;
-    use crate::diagnose::tests::{fence, summaries};
+    use crate::BrokerStep::{Fenced, ShuttingDown};
+    use crate::checks::tests::{healthy, orders, partition};
+    use crate::diagnose::tests::{fence, steps_of_broker_3, summaries};
 
     #[test]
     fn failed_node_is_one_cause_that_names_the_state_of_its_process() {
@@ -115,5 +156,20 @@ mod tests {
             fence(&mut facts, 3, process);
             assert_eq!(summaries(&facts), [format!("broker 3 is {state}: 4 partitions under-replicated")]);
         }
+    }
+
+    #[test]
+    fn clean_shutdown_is_a_note_only_while_it_is_recent_and_harmless() {
+        let is_alarm = |stage: fn(&mut Facts)| {
+            let mut facts = Facts { history: steps_of_broker_3(&[ShuttingDown, Fenced]), ..healthy() };
+            stage(&mut facts);
+            fence(&mut facts, 3, Process::Down);
+            crate::diagnose(&facts)[0].is_alarm()
+        };
+
+        assert!(!is_alarm(|_| ()));
+        assert!(is_alarm(|facts| facts.history = steps_of_broker_3(&[Fenced])), "crash");
+        assert!(is_alarm(|facts| facts.history.broker_events[1].age = RESTART_TAKES), "does not return");
+        assert!(is_alarm(|facts| orders(facts).partitions[0] = partition(0, &[1, 3])), "below min ISR");
     }
 }

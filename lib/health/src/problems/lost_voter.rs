@@ -39,7 +39,9 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
                 margin.describe()
             ));
         }
-        if margin.can_fail() == Some(0) {
+        if cause.kind == CauseKind::ControllerDown && facts.history.is_restarting(id) {
+            cause.severity = Severity::Information;
+        } else if margin.can_fail() == Some(0) {
             cause.severity = Severity::Error;
         }
     }

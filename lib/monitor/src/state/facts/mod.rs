@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -103,9 +103,20 @@ impl ClusterState {
             .filter(|(partition, _)| self.counts.offline > 0 && self.elr_age(partition).is_none());
         let lacks_topics =
             self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some();
+        let mut unknown = BTreeSet::new();
+        if lacks_topics {
+            unknown.insert(Data::Topics);
+        }
+        if topics
+            .iter()
+            .filter_map(|topic| self.configs.get(topic.name.as_str()))
+            .any(|seen| seen.value.min_isr.is_err())
+        {
+            unknown.insert(Data::TopicConfigs);
+        }
 
         Facts {
-            unknown: lacks_topics.then_some(Data::Topics).into_iter().collect(),
+            unknown,
             no_answer: self
                 .failures
                 .values()
