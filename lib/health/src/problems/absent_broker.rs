@@ -10,9 +10,10 @@ use crate::cause::Cause;
 use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::history::RESTART_TAKES;
-use crate::kind::CauseKind;
+use crate::kind::{CauseKind, Family};
 use crate::nodes::Process;
 use crate::partition::{BrokerState, PartitionFinding, Reason};
+use crate::quorum::ReplicaProgress;
 use crate::remedy::{Proposal, Remedy};
 
 pub(super) const DOWN: Problem = Problem::of_cluster(40, &[]);
@@ -28,6 +29,14 @@ pub(crate) const EFFECTS: [CheckId; 4] = [
     CheckId::ObserverBehind,
 ];
 
+const ALLOW_MORE_TIME: &str = "if it is only slow, allow more time with --timeout";
+
+fn cause_in(id: NodeId, kind: CauseKind, state: &str) -> Cause {
+    let mut cause = Cause::new(kind, format!("broker {id}"), format!("broker {id} {state}")).on([id]);
+    cause.scope.checks.extend(EFFECTS);
+    cause
+}
+
 pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     let name = format!("broker {id}");
     let process = facts.nodes.processes.get(&id);
@@ -41,6 +50,7 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
             (CauseKind::BrokerDown, "is down after a clean shutdown")
         }
         (BrokerState::ShutDown, _) if facts.history.is_restarting(id) => return restarting(id),
+        _ if is_only_late && follows_quorum(facts, id) => return unresponsive(id),
         _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
         (BrokerState::Silent(_), _) if !is_missed || process != Some(&Process::Down) => {
@@ -54,10 +64,9 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     };
 
     let finding = PartitionFinding { broker: Some(id), cause: Reason::Broker(state) };
-    let mut cause = Cause::new(kind, &name, format!("{name} {title}")).because([finding.describe()]).on([id]);
-    cause.scope.checks.extend(EFFECTS);
+    let cause = cause_in(id, kind, title).because([finding.describe()]);
     if kind == CauseKind::BrokerUnreachable {
-        let doubt = "it is not fenced: it has just failed, or only this machine cannot reach it";
+        let doubt = "it is not fenced: it has just failed, rejects connections, or cannot be reached from this machine";
         return cause
             .because([doubt.to_owned()])
             .then("check its process and its advertised.listeners: `kr context doctor`")
@@ -71,29 +80,38 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     });
     let next = process.and_then(|process| process.next(&name)).unwrap_or_else(|| finding.next());
     let cause = cause.because(seen).then(format!("{next}, then `kr wait --for isr-full`"));
-    if is_only_late { cause.then("if it is only slow, allow more time with --timeout") } else { cause }
+    if is_only_late { cause.then(ALLOW_MORE_TIME) } else { cause }
+}
+
+/// Returns true if a node leads the quorum, or has just fetched from its leader.
+fn follows_quorum(facts: &Facts, id: NodeId) -> bool {
+    let Some(quorum) = &facts.quorum else { return false };
+    let mut own = quorum.voters.iter().chain(&quorum.observers).filter(|replica| replica.id == id);
+    !facts.is_quorum_lost() && own.any(|replica| ReplicaProgress::of(quorum, replica).keeps_up())
+}
+
+/// Returns the cause for a broker that serves other nodes, but no new client. A restart could do more harm than good.
+fn unresponsive(id: NodeId) -> Cause {
+    cause_in(id, CauseKind::BrokerUnreachable, "does not answer in time")
+        .because([
+            "it accepts connections, is not fenced, and was in sync with the quorum a moment ago".to_owned(),
+            "possible: it has reached max.connections, is very slow, or has only just frozen".to_owned(),
+        ])
+        .then("check its connections and its load; before you restart it, see `kr quorum status`")
+        .then(ALLOW_MORE_TIME)
 }
 
 /// Returns the cause for a broker whose process is still ending, or is starting again.
 fn restarting(id: NodeId) -> Cause {
-    let name = format!("broker {id}");
-    let mut cause =
-        Cause::new(CauseKind::BrokerDown, &name, format!("{name} is down after a clean shutdown"))
-            .because(["its process may be stopping or starting".to_owned()])
-            .then("once it has started, run `kr wait --for isr-full`")
-            .on([id]);
-    cause.scope.checks.extend(EFFECTS);
-    cause
+    cause_in(id, CauseKind::BrokerDown, "is down after a clean shutdown")
+        .because(["its process may be stopping or starting".to_owned()])
+        .then("once it has started, run `kr wait --for isr-full`")
 }
 
 /// Turns the cause into a note while a clean restart explains it, and all partitions take writes.
 pub(crate) fn excuse_restart(facts: &Facts, cause: &mut Cause) {
-    let is_restart = cause.kind == CauseKind::BrokerDown
-        && cause
-            .scope
-            .nodes
-            .iter()
-            .all(|id| facts.history.is_shut_down(*id) && facts.history.is_restarting(*id));
+    let is_restart = cause.kind.family() == Family::AbsentBroker
+        && cause.scope.nodes.iter().all(|id| facts.history.is_restarting(*id));
     if !is_restart || cause.effects.stops_writes() {
         return;
     }
@@ -142,7 +160,7 @@ mod tests {
     use super::*;
     use crate::BrokerStep::{Fenced, ShuttingDown};
     use crate::checks::tests::{healthy, orders, partition};
-    use crate::diagnose::tests::{fence, steps_of_broker_3, summaries};
+    use crate::diagnose::tests::{fence, lagging, steps_of_broker_3, summaries};
 
     #[test]
     fn failed_node_is_one_cause_that_names_the_state_of_its_process() {
@@ -171,5 +189,28 @@ mod tests {
         assert!(is_alarm(|facts| facts.history = steps_of_broker_3(&[Fenced])), "crash");
         assert!(is_alarm(|facts| facts.history.broker_events[1].age = RESTART_TAKES), "does not return");
         assert!(is_alarm(|facts| orders(facts).partitions[0] = partition(0, &[1, 3])), "below min ISR");
+    }
+
+    #[test]
+    fn silent_broker_is_frozen_only_if_the_quorum_misses_it_too() {
+        let mut facts = healthy();
+        facts.unreachable.insert(NodeId(3), "no answer".to_owned());
+        facts.nodes.processes.insert(NodeId(3), Process::Frozen);
+        assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerUnreachable);
+
+        facts.quorum.as_mut().unwrap().voters[2].last_fetch_ms = Some(0);
+        assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerFrozen);
+    }
+
+    #[test]
+    fn broker_that_is_silent_just_before_or_after_its_restart_is_a_note() {
+        for steps in [&[ShuttingDown][..], &[ShuttingDown, Fenced, crate::BrokerStep::Unfenced]] {
+            let mut facts = Facts { history: steps_of_broker_3(steps), ..lagging(&[(3, 1), (3, 2)]) };
+            facts.unreachable.insert(NodeId(3), "refused".to_owned());
+            assert!(crate::diagnose(&facts)[0].is_alarm(), "it still leads a partition");
+
+            orders(&mut facts).partitions.pop();
+            assert!(!crate::diagnose(&facts)[0].is_alarm(), "{steps:?}");
+        }
     }
 }

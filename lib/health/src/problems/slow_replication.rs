@@ -75,15 +75,17 @@ pub(crate) fn find(links: &Links<'_>) -> Option<Explained> {
 fn slow_link(suspect: &Suspect, peer: NodeId) -> Cause {
     let low = suspect.id.min(peer);
     let high = suspect.id.max(peer);
-    let title = format!("the link between brokers {low} and {high} is slow or broken");
 
     let mut evidence = suspect.evidence();
-    if suspect.followers.is_empty() {
+    let title = if suspect.followers.is_empty() {
         evidence.push(format!(
-            "broker {} may also still be catching up, or have a slow disk or fetcher",
+            "their link may be slow or blocked; broker {} may also still be catching up, or have a slow disk or fetcher",
             suspect.id
         ));
-    }
+        format!("broker {} does not keep up with broker {peer}", suspect.id)
+    } else {
+        format!("the link between brokers {low} and {high} is slow or broken")
+    };
     Cause::new(CauseKind::SlowLink, format!("brokers {low},{high}"), title)
         .because(evidence)
         .then("check the network between them")
@@ -95,12 +97,12 @@ fn slow_broker(suspect: &Suspect) -> Cause {
     let (title, possible) = if suspect.followers.is_empty() {
         (
             format!("{name} does not keep up with its leaders"),
-            "it catches up after a restart, or its disks or its network links are slow",
+            "possible: it catches up after a restart, its disks or links are slow, or a firewall blocks it",
         )
     } else if suspect.leaders.is_empty() {
         (
             format!("followers do not keep up with {name}"),
-            "its disks or its network links are slow, or it receives too many records",
+            "possible: a firewall or a wrong address of its inter-broker listener, slow disks or links, or too many records",
         )
     } else {
         (format!("the network of {name} is slow or broken"), "the broker may also be overloaded")
@@ -130,6 +132,7 @@ mod tests {
     fn pattern_of_lagging_followers_tells_a_link_from_a_broker() {
         for (links, title) in [
             (&[(2, 3), (3, 2)][..], "the link between brokers 2 and 3 is slow or broken"),
+            (&[(3, 2)], "broker 3 does not keep up with broker 2"),
             (&[(3, 1), (3, 2)], "broker 3 does not keep up with its leaders"),
             (&[(1, 3), (2, 3)], "followers do not keep up with broker 3"),
             (&[(1, 3), (2, 3), (3, 1), (3, 2)], "the network of broker 3 is slow or broken"),
