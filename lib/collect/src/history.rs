@@ -1,15 +1,16 @@
-//! Reads the recent events of brokers from the end of the metadata log, for a command that does not follow the log.
+//! Reads the recent fencings and elections from the end of the metadata log, for a command that does not follow the log.
 
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Client;
-use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus};
+use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
+use kr_client::cluster_view::Topic;
 use kr_health::{BrokerEvent, BrokerStep, History};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{NodeId, Offset};
-use kr_wire::metadata_records::{FencedChange, MetadataRecord};
+use kr_wire::metadata_records::{FencedChange, LeaderRecoveryState, MetadataRecord};
 use tokio::time::timeout;
 
 /// Number of records to read. An idle controller writes 1,200 in ten minutes, and a fencing one for each partition that
@@ -20,16 +21,16 @@ const TAIL_BYTES: i32 = 4 * 1024 * 1024;
 /// Maximum time to wait. Controllers are often closed to clients.
 const WAIT: Duration = Duration::from_secs(1);
 
-/// Returns the events in [`History::WINDOW`], or none if the cluster does not offer its log.
-pub async fn broker_events(client: &Client, quorum: &QuorumStatus) -> Vec<BrokerEvent> {
+/// Returns the recent events of the nodes and of these topics, or none if the cluster does not offer its log.
+pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> History {
     // A controller's listener has its own security settings, and a rejected password can lock the account.
     if client.options().security.protocol().is_sasl() {
-        return Vec::new();
+        return History::default();
     }
-    timeout(client.patience(WAIT), read_tail(client, quorum)).await.ok().flatten().unwrap_or_default()
+    timeout(client.patience(WAIT), read_tail(client, quorum, topics)).await.ok().flatten().unwrap_or_default()
 }
 
-async fn read_tail(client: &Client, quorum: &QuorumStatus) -> Option<Vec<BrokerEvent>> {
+async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Option<History> {
     let leader = quorum.nodes.iter().find(|node| Some(node.id) == quorum.leader)?;
     let (_, address) = leader.listeners.first()?;
     let epoch = quorum.leader_epoch?;
@@ -51,27 +52,58 @@ async fn read_tail(client: &Client, quorum: &QuorumStatus) -> Option<Vec<BrokerE
         answer = read(log_start.0 + 1).await?;
     }
     let MetadataLogResponse::Part { batches, .. } = answer else { return None };
-    Some(events_in(&batches, Timestamp::now().as_millisecond()))
+    Some(events_in(&batches, topics, Timestamp::now().as_millisecond()))
 }
 
-fn events_in(batches: &[u8], now_ms: i64) -> Vec<BrokerEvent> {
-    let mut events = Vec::new();
+fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
+    let age_of = |timestamp_ms: i64| Duration::from_millis(u64::try_from(now_ms - timestamp_ms).unwrap_or(0));
+    let mut history = History::default();
+    let mut epoch = None;
+
     // The last batch may be incomplete.
-    for batch in
-        Batches::new(batches).map_while(Result::ok).filter(|batch| !batch.header.attributes.is_control())
-    {
+    for batch in Batches::new(batches).map_while(Result::ok) {
+        let header = &batch.header;
+        let is_new_epoch = epoch
+            .replace(header.partition_leader_epoch)
+            .is_some_and(|old| old != header.partition_leader_epoch);
         let Ok(payload) = batch.payload(Limit::default()) else { continue };
-        for record in payload.records().map_while(Result::ok) {
-            let age = Duration::from_millis(u64::try_from(now_ms - record.timestamp_ms).unwrap_or(0));
-            if age < History::WINDOW
-                && let Ok((record, _)) = MetadataRecord::decode(record.value.unwrap_or_default())
-                && let Some((broker, step)) = step_of(&record)
-            {
-                events.push(BrokerEvent { broker, step, age });
+        let mut records = payload.records().map_while(Result::ok).peekable();
+        if is_new_epoch && records.peek().is_some_and(|first| age_of(first.timestamp_ms) < History::WINDOW) {
+            history.controller_changes += 1;
+        }
+        if header.attributes.is_control() {
+            continue;
+        }
+
+        for record in records {
+            let age = age_of(record.timestamp_ms);
+            let Ok((record, _)) = MetadataRecord::decode(record.value.unwrap_or_default()) else { continue };
+            if age < History::WINDOW {
+                history.broker_events.extend(step_of(&record).map(|(broker, step)| BrokerEvent {
+                    broker,
+                    step,
+                    age,
+                }));
+            }
+            if age < History::UNCLEAN_FOR {
+                history.unclean_elections.extend(unclean_election(&record, topics));
             }
         }
     }
-    events
+
+    history.unclean_elections.reverse();
+    history
+}
+
+/// Returns the partition that a record puts into recovery, as the controller does after an unclean election (KIP-704).
+fn unclean_election(record: &MetadataRecord, topics: &[Topic]) -> Option<TopicPartition> {
+    let MetadataRecord::PartitionChange(change) = record else { return None };
+    if change.leader_recovery_state != Some(LeaderRecoveryState::Recovering) {
+        return None;
+    }
+
+    let topic = topics.iter().find(|topic| topic.id == Some(change.topic_id))?;
+    Some(TopicPartition::new(topic.name.as_str(), change.partition_id))
 }
 
 fn step_of(record: &MetadataRecord) -> Option<(NodeId, BrokerStep)> {

@@ -11,7 +11,7 @@ mod watch;
 
 pub use certificates::CertificateReader;
 pub use groups::{GroupPositions, RecordLookup, add_group_facts, group_positions, read_next_records};
-pub use history::broker_events;
+pub use history::history;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
 pub use transactions::{Survey, blocking_transactions};

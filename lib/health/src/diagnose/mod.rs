@@ -69,9 +69,9 @@ fn urgency(cause: &Cause) -> impl Ord + use<> {
     let is_note = !cause.is_alarm();
     // A group without members can be a service whose consumers have all died, and a stopped broker may not return.
     let is_minor_note = is_note && !matches!(cause.kind, CauseKind::StoppedGroup | CauseKind::BrokerDown);
-    // Past elections come after what is wrong now, which often has caused them.
+    // Past elections come after what is as bad now, which often has caused them.
     let is_past = cause.kind.family() == Family::Past;
-    (is_note, is_minor_note, is_past, Reverse(cause.severity), cause.kind.problem().rank)
+    (is_note, is_minor_note, Reverse(cause.severity), is_past, cause.kind.problem().rank)
 }
 
 /// Adds a cause for each broker that is out of service, and for each with a failed or full disk.

@@ -21,7 +21,10 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
         "compare the logs with what producers wrote: `kr offset list {}`",
         operand(&partitions[0].topic)
     );
-    let mut cause = Cause::new(CauseKind::UncleanElection, "partitions", title).then(next).error();
+    let mut cause = Cause::new(CauseKind::UncleanElection, "partitions", title)
+        .because(["a replica became the leader without being known to have all committed records".to_owned()])
+        .then(next)
+        .error();
     for partition in partitions {
         cause.scope.add(partition);
     }

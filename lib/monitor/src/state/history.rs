@@ -1,7 +1,6 @@
 //! Recent events and connection attempts that the diagnosis depends on.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use kr_health::{BrokerEvent, BrokerStep, History};
 use kr_wire::ids::NodeId;
@@ -11,9 +10,6 @@ use super::quorum::{is_new_leader, leader_now};
 use crate::event::{Change, Event};
 use crate::snapshot::{ObservedValue, Reachability, Source};
 
-/// Time for which an unclean election remains an alarm and a finding of its partition.
-const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
-
 /// Returns the recent events.
 pub(super) fn of(cluster: &ClusterState) -> History {
     let was_shut_down =
@@ -21,6 +17,7 @@ pub(super) fn of(cluster: &ClusterState) -> History {
     History {
         unclean_elections: unclean_elections(cluster)
             .filter_map(|event| event.change.topic_partition().cloned())
+            .filter(|partition| cluster.topics_as_of.is_none() || cluster.partition(partition).is_some())
             .collect(),
         controller_changes: controller_changes(cluster),
         // Before the start of the screen, only the leader is known.
@@ -75,7 +72,9 @@ fn controller_changes(cluster: &ClusterState) -> usize {
 /// Returns the recent unclean elections, newest first.
 pub fn unclean_elections(cluster: &ClusterState) -> impl Iterator<Item = &Event> {
     let events = cluster.event_index.unclean().filter_map(|number| cluster.event(number));
-    events.map(|event| &**event).take_while(|event| cluster.now.since(event.when.latest()) < UNCLEAN_FOR)
+    events
+        .map(|event| &**event)
+        .take_while(|event| cluster.now.since(event.when.latest()) < History::UNCLEAN_FOR)
 }
 
 /// Returns the last connection attempt to a broker that is out of service. An answer from before its failure does not

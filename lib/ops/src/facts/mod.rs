@@ -15,7 +15,7 @@ use kr_collect::{GroupSurvey, NodeRequest};
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{BrokerEvent, Data, Facts};
+use kr_health::{Data, Facts, History};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -122,7 +122,7 @@ impl Reading {
             facts.topic_configs,
             facts.transactions,
             (facts.groups, facts.unread_groups),
-            facts.history.broker_events,
+            facts.history,
         ) = tokio::join!(
             reassignments(client, facts, of_moves),
             eligible_replicas(client, &facts.topics),
@@ -130,7 +130,7 @@ impl Reading {
             topic_configs(client, wanted, facts, of_configs),
             transactions(client, wanted, facts, of_transactions),
             groups(client, wanted, facts, of_groups),
-            broker_events(client, wanted, facts),
+            history(client, wanted, facts),
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         Ok(())
@@ -208,12 +208,12 @@ async fn reassignments(
     None
 }
 
-async fn broker_events(client: &Client, wanted: &Wanted, facts: &Facts) -> Vec<BrokerEvent> {
+async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> History {
     match &facts.quorum {
         Some(quorum) if wanted.data.contains(&Data::Quorum) => {
-            kr_collect::broker_events(client, quorum).await
+            kr_collect::history(client, quorum, &facts.topics).await
         }
-        _ => Vec::new(),
+        _ => History::default(),
     }
 }
 
