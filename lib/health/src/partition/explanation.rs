@@ -265,6 +265,11 @@ impl PartitionEvidence {
                 add(Confidence::Certain, Some(id), finding);
             }
         }
+        if !self.adding.is_empty() {
+            lines.push(Evidence::of(&PartitionFinding::of_reassignment(&self.adding, |id| {
+                self.replica(id).broker
+            })));
+        }
         lines.sort_by_key(|line| line.confidence);
         // Each transaction of the partition has a line of its own.
         let causes = self.causes.iter().filter(|cause| cause.kind != CauseKind::HangingTransaction);

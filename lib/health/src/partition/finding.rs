@@ -46,6 +46,13 @@ pub enum BrokerState {
     Silent(String),
 }
 
+impl BrokerState {
+    /// Returns true if the cluster itself does not count the broker as alive.
+    pub fn is_out_of_service(&self) -> bool {
+        matches!(self, Self::Fenced | Self::ShutDown | Self::Missing)
+    }
+}
+
 /// Facts about one replica.
 #[derive(Clone, Debug, Default)]
 pub struct ReplicaFacts {
@@ -141,6 +148,10 @@ pub enum Reason {
     CaughtUp,
     /// The broker is running, but the log end offset of the replica is unknown.
     Unknown,
+    /// A reassignment is in progress. It cannot finish without these brokers, which are out of service.
+    Reassigning { waits_for: Vec<NodeId> },
+    /// The preferred replica is in sync, but another one leads.
+    NotPreferred,
 }
 
 /// Cause with the broker that it concerns.
@@ -217,6 +228,12 @@ impl Reason {
 }
 
 impl PartitionFinding {
+    /// Judges a reassignment, which ends when the `awaited` replicas are in sync.
+    pub fn of_reassignment(awaited: &[NodeId], state_of: impl Fn(NodeId) -> BrokerState) -> Self {
+        let waits_for = awaited.iter().copied().filter(|id| state_of(*id).is_out_of_service()).collect();
+        Self { broker: None, cause: Reason::Reassigning { waits_for } }
+    }
+
     /// Returns the confidence in the finding.
     pub fn confidence(&self) -> Confidence {
         match &self.cause {
@@ -225,6 +242,8 @@ impl PartitionFinding {
             | Reason::Failed(_)
             | Reason::CatchingUp { .. }
             | Reason::FallingBehind { .. }
+            | Reason::Reassigning { .. }
+            | Reason::NotPreferred
             | Reason::NotFetching { .. } => Confidence::Certain,
             Reason::Throttled { .. } | Reason::CaughtUp => Confidence::Likely,
             Reason::Unknown => Confidence::Possible,
@@ -271,6 +290,17 @@ impl PartitionFinding {
             Reason::CaughtUp => {
                 format!("{broker} has caught up: the leader adds it to the ISR with its next fetch")
             }
+            Reason::Reassigning { waits_for } if waits_for.is_empty() => {
+                "new replicas join the ISR when they have caught up; until then they do not count as missing"
+                    .to_owned()
+            }
+            Reason::Reassigning { waits_for } => {
+                format!("the reassignment cannot finish while broker {} is down", names(waits_for))
+            }
+            Reason::NotPreferred => {
+                "harmless: with auto.leader.rebalance.enable, the controller returns the leadership later"
+                    .to_owned()
+            }
             Reason::Unknown => format!("{broker} is up but not in sync; the cause is not known yet"),
         }
     }
@@ -288,7 +318,8 @@ impl PartitionFinding {
                 format!("check {broker}: start it if it is down, otherwise check its link to the controller")
             }
             Reason::Failed(_) => format!("check the log directories of {broker}"),
-            Reason::CatchingUp { .. } | Reason::CaughtUp => "wait".to_owned(),
+            Reason::CatchingUp { .. } | Reason::CaughtUp | Reason::NotPreferred => "wait".to_owned(),
+            Reason::Reassigning { .. } => "watch it: `kr reassign status`".to_owned(),
             Reason::FallingBehind { .. } => {
                 format!("check the network, the disks and the replication throttle of {broker}")
             }

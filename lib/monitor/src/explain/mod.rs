@@ -18,8 +18,6 @@ pub use quorum::{margin, no_failover};
 /// Explanation of a problem with its evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
-    /// Id of the rule, to look it up.
-    pub rule: &'static str,
     /// Confidence in the conclusion.
     pub confidence: Confidence,
     /// Supporting observations, in chronological order if they have times.

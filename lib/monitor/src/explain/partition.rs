@@ -1,8 +1,11 @@
 //! Explains the state of a partition, and the effect of a further failure.
+//!
+//! Conclusions and advice come from [`kr_health`]. This file adds the events and measurements that the screen has seen.
 
 use kr_client::admin::TopicPartition;
 use kr_health::{
-    BlockingTransaction, BrokerState, CauseKind, Facts, PartitionFinding, Reason, ReplicaFacts, Replication,
+    BlockingTransaction, BrokerState, Cause, CauseKind, Facts, Family, PartitionFinding, Reason,
+    ReplicaFacts, Replication,
 };
 use kr_wire::ids::NodeId;
 
@@ -14,7 +17,7 @@ use crate::format::words::ids;
 use crate::snapshot::{Partition, Source};
 use crate::state::ClusterState;
 use crate::state::health::Health;
-use crate::state::history::{fence_of, last_attempt, shutdown_before, unclean_elections};
+use crate::state::history::{fence_of, shutdown_before, unclean_elections};
 
 /// Returns explanations of a partition's state, most certain first. Empty for a healthy partition.
 pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
@@ -23,23 +26,24 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
     else {
         return Vec::new();
     };
-    let mut explanations = Vec::new();
-    explanations.extend(reassignment(cluster, topic_partition, &partition));
-    explanations.extend(impossible_min(cluster, topic_partition));
-    explanations.extend(
-        findings(cluster, topic_partition)
-            .iter()
-            .map(|finding| cause(cluster, topic_partition, &partition, finding)),
-    );
+
+    let mut found = Vec::new();
+    if let Some(moving) = cluster.reassignment(topic_partition) {
+        found.push(PartitionFinding::of_reassignment(&moving.adding, |id| broker_state(cluster, id)));
+    }
+    found.extend(findings(cluster, topic_partition));
+    if health == Health::NotPreferred {
+        found.push(PartitionFinding { broker: None, cause: Reason::NotPreferred });
+    }
+    found.sort_by_key(|finding| !matches!(finding.cause, Reason::NoLeader(_)));
+
     let blocking =
         cluster.diagnosis.transactions.found.iter().filter(|found| found.topic_partition == *topic_partition);
+    let mut explanations: Vec<_> =
+        found.iter().map(|finding| of_finding(cluster, topic_partition, &partition, finding)).collect();
     explanations.extend(blocking.map(transaction));
-    explanations.extend(unclean_election(cluster, topic_partition));
-    if health == Health::NotPreferred {
-        explanations.push(not_preferred(cluster, topic_partition, &partition));
-    }
-    // The reason for a missing leader comes first.
-    explanations.sort_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
+    explanations.extend(other_causes(cluster, topic_partition));
+    explanations.sort_by_key(|explanation| explanation.confidence);
     explanations
 }
 
@@ -51,12 +55,15 @@ pub fn findings(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec
     let replication = Replication { leader, replicas, isr, adding };
     let elr = cluster.elr.get(topic_partition).filter(|_| cluster.elr_age(topic_partition).is_none());
     let elr = elr.and_then(|seen| seen.value.eligible.as_ref().ok());
-    kr_health::partition::findings(replication, elr.map(Vec::as_slice), |id| {
-        facts(cluster, topic_partition, &partition, id)
+    let throttles = Facts { nodes: cluster.node_facts(), ..Facts::default() };
+
+    kr_health::partition::findings(replication, elr.map(Vec::as_slice), |id| ReplicaFacts {
+        throttle: throttles.replica_throttle(topic_partition, id, leader),
+        ..facts(cluster, topic_partition, &partition, id)
     })
 }
 
-/// Returns the facts about the replica on a broker.
+/// Returns the facts about the replica on a broker, without its throttle.
 fn facts(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
@@ -76,11 +83,7 @@ fn facts(
     ReplicaFacts {
         broker: broker_state(cluster, id),
         failure: if is_usable { None } else { failed_disk.map(|cause| cause.evidence.join("; ")) },
-        throttle: Facts { nodes: cluster.node_facts(), ..Facts::default() }.replica_throttle(
-            topic_partition,
-            id,
-            partition.leader,
-        ),
+        throttle: None,
         is_offline: partition.offline.contains(&id),
         behind: current_lag(cluster, topic_partition, id),
         gain: own.map(|own| own - of_leader),
@@ -113,61 +116,45 @@ fn broker_state(state: &ClusterState, id: NodeId) -> BrokerState {
 }
 
 /// Adds the evidence to a finding.
-fn cause(
+fn of_finding(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     finding: &PartitionFinding,
 ) -> Explanation {
-    let scope = Scope::Partition(topic_partition.clone());
-    let (rule, evidence) = match (&finding.cause, finding.broker) {
+    let mut conclusion = finding.describe();
+    let mut next = vec![finding.next()];
+
+    let evidence = match (&finding.cause, finding.broker) {
         (Reason::NoLeader(candidates), _) => {
-            ("R1", offline(cluster, partition, candidates.can_lead.as_deref().unwrap_or_default()))
+            next.extend(finding.last_resort(&topic_partition.to_string()));
+            offline(cluster, partition, candidates.can_lead.as_deref().unwrap_or_default())
         }
-        (Reason::Broker(_), Some(id)) => ("R2", fenced(cluster, id, shrink_of(cluster, &scope, id))),
-        (Reason::FallingBehind { .. } | Reason::Throttled { .. }, _) => ("R3", Vec::new()),
-        (Reason::CatchingUp { .. } | Reason::CaughtUp, _) => ("R4", Vec::new()),
-        (Reason::NotFetching { .. } | Reason::Failed(_), _) => ("R5", Vec::new()),
-        (Reason::Unknown | Reason::Broker(_), _) => ("R0", Vec::new()),
-    };
-    let mut explanation = Explanation {
-        rule,
-        confidence: finding.confidence(),
-        evidence,
-        conclusion: finding.describe(),
-        next: vec![finding.next()],
-    };
-    match (rule, finding.broker) {
-        ("R1", _) => explanation.next.extend(finding.last_resort(&topic_partition.to_string())),
-        ("R2", Some(id)) => {
-            if let Some((_, follows)) = reach_of(cluster, id) {
-                explanation.conclusion = format!("{}; {follows}", explanation.conclusion);
+        (Reason::Broker(_), Some(id)) => {
+            conclusion.extend(reach_of(cluster, id).map(|(_, process)| format!("; {process}")));
+            let is_its_failure = |cause: &&Cause| {
+                cause.kind.family() == Family::AbsentBroker && cause.scope.nodes.contains(&id)
+            };
+            if let Some(cause) = cluster.causes().iter().find(is_its_failure) {
+                next.clone_from(&cause.next);
             }
-            if let Some(next) = next_for_process(cluster, id) {
-                explanation.next = vec![next];
-            }
-            // The first step of a cause is the one above. The others depend on the rest of the cluster.
-            let of_broker = cluster
-                .causes_of(topic_partition)
-                .into_iter()
-                .filter(|cause| cause.scope.nodes.contains(&id));
-            explanation.next.extend(of_broker.flat_map(|cause| cause.next.into_iter().skip(1)));
+            fenced(cluster, id, shrink_of(cluster, &Scope::Partition(topic_partition.clone()), id))
         }
-        (_, Some(id)) => explanation.evidence = lagging(cluster, topic_partition, partition, id),
-        _ => {}
-    }
-    explanation
+        (Reason::Reassigning { .. }, _) => reassignment(cluster, topic_partition, partition),
+        (Reason::NotPreferred, _) => {
+            if partition.replicas.first().is_some_and(|id| !cluster.is_silent(*id)) {
+                next = vec!["press p to elect it now".to_owned()];
+            }
+            not_preferred(cluster, topic_partition, partition)
+        }
+        (_, Some(id)) => lagging(cluster, topic_partition, partition, id),
+        (_, None) => Vec::new(),
+    };
+    Explanation { confidence: finding.confidence(), evidence, conclusion, next }
 }
 
-/// Returns the next step for a broker that is out of service, if a connection attempt has shown the state of its process.
-fn next_for_process(cluster: &ClusterState, id: NodeId) -> Option<String> {
-    last_attempt(cluster, id).filter(|_| is_down(cluster, id))?.value.process().next(&format!("broker {id}"))
-}
-
-/// Explains R9: a transaction hangs or may hang.
 fn transaction(found: &BlockingTransaction) -> Explanation {
     Explanation {
-        rule: "R9",
         confidence: found.confidence(),
         evidence: vec![Evidence::now(found.effect())],
         conclusion: found.describe(),
@@ -175,31 +162,33 @@ fn transaction(found: &BlockingTransaction) -> Explanation {
     }
 }
 
-/// Explains R10: the partition has recently had an unclean election, for which there is an alarm.
-fn unclean_election(cluster: &ClusterState, topic_partition: &TopicPartition) -> Option<Explanation> {
-    let event =
-        unclean_elections(cluster).find(|event| event.change.topic_partition() == Some(topic_partition))?;
-    let Change::Leader { to: Some(leader), .. } = event.change else { return None };
-    let conclusion = match cluster.partition(topic_partition)?.replicas {
-        [_] => {
-            "unclean leader election: its only replica returned after a crash, so records that were not flushed may be lost"
-        }
-        _ => "unclean leader election: records that the new leader had not copied or flushed may be lost",
+/// Returns the causes that the state of the replicas does not show.
+fn other_causes(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
+    let is_other = |cause: &Cause| {
+        matches!(cause.kind, CauseKind::MinIsrTooHigh | CauseKind::UncleanElection)
+            && cause.scope.has(topic_partition)
     };
-    let text = format!("broker {leader} became the leader without being known to have all committed records");
-    Some(Explanation {
-        rule: "R10",
-        confidence: Confidence::Certain,
-        evidence: vec![Evidence::at(event.when, text)],
-        conclusion: conclusion.to_owned(),
-        next: vec![
-            "compare the end of the log with what producers wrote, and check the offsets of its groups"
-                .to_owned(),
-        ],
-    })
+    // This runs for each frame, so only a partition with such a cause is diagnosed on its own.
+    if !cluster.causes().iter().any(is_other) {
+        return Vec::new();
+    }
+
+    let election =
+        unclean_elections(cluster).find(|event| event.change.topic_partition() == Some(topic_partition));
+    let explanation = |cause: Cause| {
+        let when =
+            if cause.kind == CauseKind::UncleanElection { election.map(|event| event.when) } else { None };
+        Explanation {
+            confidence: Confidence::Certain,
+            evidence: cause.evidence.into_iter().map(|text| Evidence { when, text }).collect(),
+            conclusion: cause.title,
+            next: cause.next,
+        }
+    };
+    cluster.causes_of(topic_partition).into_iter().filter(is_other).map(explanation).collect()
 }
 
-/// Returns the evidence for R1: the partition has no leader.
+/// Returns the evidence for a partition without a leader.
 fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId]) -> Vec<Evidence> {
     let mut evidence = vec![Evidence::now(format!(
         "no leader; ISR {}, replicas {}",
@@ -212,7 +201,7 @@ fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId
             ids(can_lead)
         )));
     }
-    for id in can_lead.iter().filter(|id| is_down(cluster, **id)) {
+    for id in can_lead.iter().filter(|id| broker_state(cluster, **id).is_out_of_service()) {
         if let Some(event) = fence_of(cluster, *id) {
             evidence.push(Evidence::at(event.when, format!("broker {id} was fenced")));
         }
@@ -229,8 +218,7 @@ fn shrink_of<'a>(cluster: &'a ClusterState, scope: &'a Scope, id: NodeId) -> Opt
     })
 }
 
-/// Returns the evidence for a lagging replica on a live broker: R3 too slow, R4 catching up, R5 not fetching, R0
-/// unknown.
+/// Returns the evidence for a lagging replica on a live broker.
 fn lagging(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
@@ -258,7 +246,7 @@ fn lagging(
     evidence
 }
 
-/// Returns the evidence for R2: the replica's broker is fenced.
+/// Returns the evidence for a replica whose broker is fenced.
 fn fenced(cluster: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evidence> {
     let mut evidence = Vec::new();
     let fence = fence_of(cluster, id);
@@ -329,13 +317,13 @@ fn common_cause(cluster: &ClusterState, id: NodeId) -> Option<Evidence> {
     .filter(|_| total > 1)
 }
 
-/// Explains R6: replicas are being reassigned.
+/// Returns the evidence for a reassignment.
 fn reassignment(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
-) -> Option<Explanation> {
-    let moving = cluster.reassignment(topic_partition)?;
+) -> Vec<Evidence> {
+    let Some(moving) = cluster.reassignment(topic_partition) else { return Vec::new() };
     let mut evidence = vec![Evidence::now(format!(
         "a reassignment is in progress: adding {}, removing {}",
         ids(&moving.adding),
@@ -349,42 +337,15 @@ fn reassignment(
             evidence.push(Evidence::now(text));
         }
     }
-    let down: Vec<NodeId> = copying.into_iter().filter(|id| is_down(cluster, *id)).collect();
-    let conclusion = match &down[..] {
-        [] => "new replicas join the ISR when they have caught up; until then they do not count as missing"
-            .to_owned(),
-        down => format!("the reassignment cannot finish while broker {} is down", ids(down)),
-    };
-    let next = match down.is_empty() {
-        true => "watch it: `kr reassign status`",
-        false => "bring the broker back, or cancel: `kr reassign cancel --stalled`",
-    };
-    let next = vec![next.to_owned()];
-    Some(Explanation { rule: "R6", confidence: Confidence::Certain, evidence, conclusion, next })
+    evidence
 }
 
-/// Explains R7: `min.insync.replicas` can never be reached.
-fn impossible_min(cluster: &ClusterState, topic_partition: &TopicPartition) -> Option<Explanation> {
-    let cause = cluster
-        .causes_of(topic_partition)
-        .into_iter()
-        .find(|cause| cause.kind == CauseKind::MinIsrTooHigh)?;
-
-    Some(Explanation {
-        rule: "R7",
-        confidence: Confidence::Certain,
-        evidence: cause.evidence.into_iter().map(Evidence::now).collect(),
-        conclusion: format!("{}, so writes with acks=all are always refused", cause.title),
-        next: cause.next,
-    })
-}
-
-/// Explains R8: the preferred replica is not the leader.
+/// Returns the evidence for a partition that its preferred replica does not lead.
 fn not_preferred(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
-) -> Explanation {
+) -> Vec<Evidence> {
     let preferred = partition.replicas.first().copied();
     let mut evidence = Vec::new();
     let scope = Scope::Partition(topic_partition.clone());
@@ -401,20 +362,7 @@ fn not_preferred(
     }
     let id = preferred.map_or("none".to_owned(), |id| id.to_string());
     evidence.push(Evidence::now(format!("the preferred leader, broker {id}, is in the ISR")));
-    Explanation {
-        rule: "R8",
-        confidence: Confidence::Certain,
-        evidence,
-        conclusion:
-            "harmless: with auto.leader.rebalance.enable, the controller returns the leadership later"
-                .to_owned(),
-        next: vec!["press p to elect it now".to_owned()],
-    }
-}
-
-/// Returns true if a broker is fenced or not registered as alive.
-fn is_down(state: &ClusterState, id: NodeId) -> bool {
-    state.cluster.is_some() && state.broker(id).is_none_or(|broker| broker.is_fenced)
+    evidence
 }
 
 /// Number of partitions that the loss of a broker would affect.

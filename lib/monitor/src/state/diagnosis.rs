@@ -32,7 +32,7 @@ pub struct Watched {
     pub nodes: Option<Arc<ObservedNodes>>,
 }
 
-type ObservedNodes = ObservedValue<(NodeFacts, Option<UnknownReason>)>;
+pub(super) type ObservedNodes = ObservedValue<(NodeFacts, Option<UnknownReason>)>;
 
 /// Results that are computed on first use. They are derived, so they do not affect whether two snapshots are equal.
 #[derive(Clone, Debug, Default)]

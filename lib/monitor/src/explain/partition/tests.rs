@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use kr_health::nodes::{Disk, NodeFacts};
 use kr_wire::ids::{BrokerEpoch, PartitionId};
 
 use super::*;
@@ -80,16 +81,7 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     state.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
     let topic_partition = TopicPartition::new("orders", PartitionId(0));
     let next = |state: &ClusterState| explain(state, &topic_partition).remove(0).next.remove(0);
-    let broker = |id| Broker { id, address: "h:1".into(), rack: None, is_fenced: true, epoch: None };
-    let cluster = Cluster {
-        id: None,
-        mode: None,
-        release: None,
-        metadata_version: None,
-        zookeeper_controller: None,
-        brokers: replicas.map(broker).into(),
-    };
-    state.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
+    observe_brokers(&mut state, &replicas, true);
     assert_eq!(next(&state), "bring brokers 1,2,3 back, first the one that stopped last");
     let eligible = Ok(vec![NodeId(2), NodeId(3)]);
     let elr = PartitionElr { topic_partition: topic_partition.clone(), eligible, last_known: Ok(Vec::new()) };
@@ -97,11 +89,28 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     assert_eq!(next(&state), "bring one of brokers 2,3 back");
     let mut next_for_1 = |reach| {
         state.observe(Observation::Reach(ObservedValue::new((NodeId(1), reach), Time(1), Source::Probe)));
-        explain(&state, &topic_partition).remove(1).next
+        state.settle();
+        explain(&state, &topic_partition).remove(1).next.remove(0)
     };
-    assert_eq!(next_for_1(Reachability::Refused), ["start broker 1"]);
+    assert_eq!(next_for_1(Reachability::Refused), "start broker 1, then `kr wait --for isr-full`");
     let answers = Reachability::Answers(std::time::Duration::ZERO);
-    assert_eq!(next_for_1(answers), ["check the link from broker 1 to the controller"]);
+    assert_eq!(
+        next_for_1(answers),
+        "check the link from broker 1 to the controller, then `kr wait --for isr-full`"
+    );
+}
+
+fn observe_brokers(state: &mut ClusterState, ids: &[NodeId], is_fenced: bool) {
+    let broker = |id| Broker { id, address: "h:1".into(), rack: None, is_fenced, epoch: None };
+    let cluster = Cluster {
+        id: None,
+        mode: None,
+        release: None,
+        metadata_version: None,
+        zookeeper_controller: None,
+        brokers: ids.iter().copied().map(broker).collect(),
+    };
+    state.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
 }
 
 fn nodes(ids: &[i32]) -> Vec<NodeId> {
@@ -183,6 +192,28 @@ fn replica_being_added_is_not_missing() {
     };
     cluster.observe(Observation::Ends(ObservedValue::new(vec![ends], Time(1), Source::ListOffsets)));
     let findings = explain(&cluster, &topic_partition());
-    assert_eq!(findings.iter().map(|finding| finding.rule).collect::<Vec<_>>(), ["R6"]);
+    assert_eq!(findings.len(), 1);
     assert_eq!(findings[0].evidence[1].text, "broker 4 still has 600 records to copy");
+}
+
+#[test]
+fn replica_on_a_failed_disk_is_explained_by_that_disk() {
+    let mut cluster = cluster_with(Some(1), &[1], &[1, 2]);
+    observe_brokers(&mut cluster, &nodes(&[1, 2]), false);
+    let disk = Disk {
+        path: "/data".to_owned(),
+        failure: Some("error".to_owned()),
+        total_bytes: None,
+        usable_bytes: None,
+    };
+    let answers = NodeFacts { log_dirs: [(NodeId(2), vec![disk])].into(), ..NodeFacts::default() };
+    cluster.observe(Observation::Nodes(Box::new(ObservedValue::new(
+        (answers, None),
+        Time(1),
+        Source::Probe,
+    ))));
+    cluster.settle();
+
+    let conclusion = explain(&cluster, &topic_partition()).remove(0).conclusion;
+    assert_eq!(conclusion, "broker 2 cannot use this replica: log directory /data is offline");
 }

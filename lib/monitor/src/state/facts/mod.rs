@@ -16,6 +16,7 @@ use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_ops::advice::{advise, diagnose};
 use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 
+use super::diagnosis::ObservedNodes;
 use super::{ClusterState, history};
 use crate::requests::Purpose;
 use crate::snapshot::{self, Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
@@ -80,7 +81,7 @@ impl ClusterState {
                 Some((broker.id, self.pulses.get(&broker.id)?.value.round_trip.as_ref().err()?.to_string()))
             })
             .collect();
-        unreachable.extend(self.node_facts().misrouted);
+        unreachable.extend(self.current_nodes().into_iter().flat_map(|seen| seen.value.0.misrouted.clone()));
         unreachable
     }
 
@@ -161,10 +162,13 @@ impl ClusterState {
         }
     }
 
+    fn current_nodes(&self) -> Option<&ObservedNodes> {
+        self.watched.nodes.as_deref().filter(|seen| self.outdated(seen.as_of, NODES_CURRENT).is_none())
+    }
+
     /// Returns the current answers of single nodes.
     pub fn node_facts(&self) -> NodeFacts {
-        let seen =
-            self.watched.nodes.as_ref().filter(|seen| self.outdated(seen.as_of, NODES_CURRENT).is_none());
+        let seen = self.current_nodes();
         let mut nodes = seen.map(|seen| seen.value.0.clone()).unwrap_or_default();
         for id in self.reach.keys().filter(|id| self.reach_age(**id).is_none()) {
             let newer = history::last_attempt(self, *id)
