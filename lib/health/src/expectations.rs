@@ -64,6 +64,14 @@ impl Expectations {
         Some(*allowed)
     }
 
+    /// Says what is expected of a group, if anything.
+    pub fn describe_group(&self, id: &str) -> Option<String> {
+        if self.ignores_group(id) {
+            return Some("the context ignores this group".to_owned());
+        }
+        Some(format!("the context allows a lag of {}", show_duration(self.max_lag_of(id)?)))
+    }
+
     /// Says how many of these groups and topics are ignored, if any are.
     pub fn describe_ignored<'a>(
         &self,

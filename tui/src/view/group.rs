@@ -215,6 +215,10 @@ impl GroupPage<'_> {
                 Tone::Warn,
             );
         }
+        if let Some(expected) = cluster.unrecorded.expectations.describe_group(self.id) {
+            add(expected, Tone::Dim);
+        }
+
         // The findings would blame the members.
         if let Some(cause) = cluster.causes().iter().find(|cause| cause.blocks(self.id)) {
             add("the cause is in the cluster, not in the members".to_owned(), Tone::Bad);
@@ -237,6 +241,9 @@ impl GroupPage<'_> {
             (Some(_), _) if !has_findings && cluster.group_age(self.id).is_some() => {
                 add("no problems were found at that time".to_owned(), Tone::Dim);
             }
+            (Some(_), _) if !has_findings && self.has_expectations() && self.has_alarm() => {
+                add("it is further behind than allowed".to_owned(), Tone::Warn)
+            }
             (Some(_), _) if !has_findings => add("no problems found".to_owned(), Tone::Good),
             (Some(_), _) => {}
         }
@@ -249,9 +256,18 @@ impl GroupPage<'_> {
         lines
     }
 
+    fn has_alarm(&self) -> bool {
+        self.model.cluster_state().alarms().iter().any(|cause| cause.scope.groups.contains(self.id))
+    }
+
+    fn has_expectations(&self) -> bool {
+        self.model.cluster_state().unrecorded.expectations.describe_group(self.id).is_some()
+    }
+
     fn finding(&self, finding: &ReportedFinding, width: u16) -> Vec<Line<'static>> {
         let theme = self.theme;
-        let title = match finding.is_problem {
+        let is_expected = self.has_expectations() && !self.has_alarm();
+        let title = match finding.is_problem && !is_expected {
             true => theme.span(format!("{}{TIE}!", finding.what), Tone::Warn),
             false => theme.span(&*finding.what, Tone::Note),
         };

@@ -90,7 +90,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut report = Report::default();
     // A broker that is cut off from the controllers keeps reporting its last ISRs.
     client.catch_up(&[]).await;
-    let all = client.list_topics().await?;
+    let mut all = client.list_topics().await?;
+    if args.selection.is_empty() {
+        leave_out_ignored(&mut all, context);
+    }
     let added = kr_collect::added_replicas(&client, &all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
     let named = match args.selection.is_empty() {
@@ -128,6 +131,17 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         }
     }
     context.show(&report)
+}
+
+fn leave_out_ignored(topics: &mut Vec<Topic>, context: &mut Context) {
+    let expectations = &context.config.expectations;
+    let ignored =
+        expectations.describe_ignored([].into_iter(), topics.iter().map(|topic| topic.name.as_str()));
+    topics.retain(|topic| !expectations.ignores_topic(&topic.name));
+
+    if let Some(ignored) = ignored {
+        context.note(&ignored);
+    }
 }
 
 /// Returns the unhealthy partitions up to a limit: those without a leader, with missing in-sync replicas, or with
