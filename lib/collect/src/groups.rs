@@ -285,7 +285,12 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
             let is_estimated = times.unread.is_some_and(|unread| unread.is_exact);
             (is_stalled || !is_estimated).then_some((is_stalled, record))
         });
-        wanted.extend(unread.enumerate());
+        let orphaned = seen.orphaned().into_iter().filter_map(|(partition, offset)| {
+            let record =
+                WantedRecord { observation, partition: partition.clone(), offset, may_be_markers: false };
+            seen.times.partitions.get(partition)?.next.is_none().then_some((true, record))
+        });
+        wanted.extend(unread.chain(orphaned).enumerate());
     }
     wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
     wanted.into_iter().map(|(_, (_, record))| record).collect()

@@ -236,10 +236,10 @@ fn lookups_at<'a>(
     lookups
 }
 
-/// Returns true if one observation cannot clear a group: it rebalances, its members have not committed what was due, or it
+/// Returns true if one observation cannot clear a group: it rebalances, its members leave records unread, or it
 /// has none while records arrive. The last case is noted in the observation.
 fn is_suspect(seen: &mut GroupObservation, recent: &FirstOffsets) -> bool {
-    if is_rebalancing(&seen.group.state) || seen.group.state == "NotReady" {
+    if is_rebalancing(&seen.group.state) || seen.group.state == "NotReady" || !seen.orphaned().is_empty() {
         return true;
     }
     let mut lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));

@@ -84,6 +84,31 @@ impl GroupObservation {
         assigned
     }
 
+    /// Returns the partitions that have records, but neither a member nor a committed offset, with their first offsets.
+    pub fn orphaned(&self) -> Vec<(&TopicPartition, Offset)> {
+        let members = &self.group.members;
+        if !self.is_settled() || members.iter().any(|member| member.assignment.is_none()) {
+            return Vec::new();
+        }
+
+        let unread =
+            self.positions.iter().filter(|(_, at)| at.committed.is_none() && at.log.start < at.log.end);
+        let mut orphaned: Vec<_> =
+            unread.filter_map(|(partition, at)| Some((partition, at.log.start?))).collect();
+        if !orphaned.is_empty() {
+            let assigned = self.assigned();
+            let subscribed: BTreeSet<&str> = members
+                .iter()
+                .flat_map(|member| member.topics.iter().flatten())
+                .map(String::as_str)
+                .collect();
+            orphaned.retain(|(partition, _)| {
+                subscribed.contains(&*partition.topic) && !assigned.contains_key(partition)
+            });
+        }
+        orphaned
+    }
+
     /// Returns the ids of the members.
     pub fn member_ids(&self) -> BTreeSet<&str> {
         self.group.members.iter().map(|member| member.id.as_str()).collect()

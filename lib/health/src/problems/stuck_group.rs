@@ -38,7 +38,14 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::StuckGroup) },
 };
 
+/// Time within which members find a new partition: `metadata.max.age.ms` is five minutes by default.
+const DISCOVERED_WITHIN_MS: i64 = 360_000;
+
 fn is_alarm(harm: &Harm<'_>) -> bool {
+    if harm.finding.id == FindingId::Unassigned {
+        return harm.waited_ms >= Some(DISCOVERED_WITHIN_MS);
+    }
+
     let rules_out_rare_commits = harm.finding.reason.is_some()
         || harm.case.habits.knows_commit_interval()
         || harm.waited_ms >= Some(Habits::RAREST_COMMITS_MS);
@@ -302,6 +309,23 @@ mod tests {
             let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
             case.quotas = Some(read_quota(client_id, rate).into());
             assert_eq!(case.findings()[0].reason.as_deref(), reason, "{client_id} {rate}");
+        }
+    }
+
+    #[test]
+    fn added_partition_is_an_alarm_only_after_members_should_have_found_it() {
+        for (age_ms, is_alarm) in [(300_000, false), (360_000, true)] {
+            let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
+            let added = observation(6_000, None, 0, 5, 5).positions.into_values().next().unwrap();
+            case.subscribed.insert("t".to_owned(), vec![topic_partition(0), topic_partition(1)]);
+            let seen = &mut case.second;
+            seen.group.members[0].topics = Some(vec!["t".to_owned()]);
+            seen.positions.insert(topic_partition(1), added);
+            assert_eq!(seen.orphaned().len(), 1);
+
+            seen.times.partitions.entry(topic_partition(1)).or_default().unread =
+                Some(Since { at_ms: 6_000 - age_ms, is_exact: true });
+            assert_eq!(case.summary().problem.unwrap().is_alarm, is_alarm, "{age_ms}");
         }
     }
 }
