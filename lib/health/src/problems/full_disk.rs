@@ -55,7 +55,7 @@ pub(crate) fn find(facts: &Facts, id: NodeId) -> Option<Cause> {
     let name = format!("broker {id}");
     let cause = Cause::new(CauseKind::DiskFull, &name, format!("a disk of {name} is nearly full"))
         .because(evidence)
-        .then("reduce retention, add space, or move replicas; see `kr logdir list`")
+        .then("add space, move replicas, or shrink the largest topics: `kr topic list --size --sort-by size`")
         .on([id]);
     let is_full = dirs.iter().any(|dir| usage(dir, FULL_PERCENT..).is_some());
     Some(if is_full { cause.error() } else { cause })
