@@ -5,10 +5,13 @@ import signal
 import threading
 import time
 
+from apache_cluster import free_ports
 from batches import batch
 from cluster import Cluster
 from scripted_member import ScriptedMember, connect, coordinator
 from waiting import until
+
+SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM, "pause": signal.SIGSTOP, "resume": signal.SIGCONT}
 
 
 class Stage:
@@ -20,20 +23,46 @@ class Stage:
         self.ended = threading.Event()
         test.addCleanup(self.ended.set)
         self.written = {}
-        self.topic("orders", "1:2:3,2:3:1,3:1:2" if len(self.brokers) > 1 else "1")
+        # Options with which the views connect, besides the address.
+        self.view_options = ()
+        # Function that a healthy situation runs while the views watch.
+        self.meanwhile = lambda: None
+        self.topic("orders", "1:2:3,2:3:1,3:1:2")
 
     def dev(self, *words):
         self.cluster.kr("dev", *words, "--name", self.cluster.name)
 
     def fail(self, verb, *nodes):
-        """Kills, stops or pauses nodes."""
+        """Kills, stops, pauses or resumes nodes."""
         if isinstance(self.cluster, Cluster):
             return self.dev(verb, *nodes)
         for node in nodes:
-            self.cluster.nodes[node].send_signal({"kill": signal.SIGKILL, "stop": signal.SIGTERM, "pause": signal.SIGSTOP}[verb])
+            self.cluster.nodes[node].send_signal(SIGNALS[verb])
+
+    def document(self, *words, **options):
+        return json.loads(self.kr(*words, "-o", "json", check=False, **options).stdout)
+
+    def items(self, *words):
+        return self.document(*words)["items"]
+
+    def running(self):
+        return {broker["id"] for broker in self.items("broker", "list") if not broker["fenced"]}
+
+    def stop(self, node, verb="stop"):
+        self.fail(verb, node)
+        if not isinstance(self.cluster, Cluster) and verb != "pause":
+            self.cluster.nodes[node].wait()
+        until(f"broker {node} is fenced", lambda: (running := self.running()) and node not in running, poll=0.3)
+
+    def start(self, *nodes):
+        for node in nodes:
+            self.dev("start", node) if isinstance(self.cluster, Cluster) else self.cluster.restart(node)
+        until(f"brokers {nodes} run", lambda: self.running() >= set(nodes), 180, poll=0.5)
 
     def topic(self, name, assignment="1:2:3", *options, old=0):
         """Creates a topic with this number of records that are an hour old."""
+        if len(self.brokers) == 1:
+            assignment = ",".join("1" for _ in assignment.split(","))
         self.kr("topic", "create", name, "--assign", assignment, *options)
         self.kr("wait", "--for", f"isr-full={name}")
         if old:
@@ -55,17 +84,17 @@ class Stage:
 
     def write(self, topic, partition=0):
         """Keeps writing 10 records a second to a partition on its first leader."""
-        connection = connect(self.brokers[partition])
+        connection = connect(self.brokers[partition % len(self.brokers)])
 
         def produce():
             data = [{"Name": topic, "PartitionData": [{"Index": partition, "Records": batch(-1, -1, -1, transactional=False)}]}]
-            connection.ask("Produce", 11, {"Acks": 1, "TimeoutMs": 5000, "TopicData": data})
+            connection.ask("Produce", 8, {"Acks": 1, "TimeoutMs": 5000, "TopicData": data})
             self.written[topic] += 1
 
         self.repeat(produce, 0.1)
 
-    def member(self, group="billing", topic="jobs", client="app"):
-        return ScriptedMember(self.cluster.bootstrap, group, topic, client).join()
+    def member(self, group="billing", topic="jobs", client="app", partitions=1):
+        return ScriptedMember(self.cluster.bootstrap, group, topic, client, partitions).join()
 
     def consume(self, group, seconds, client="app"):
         """Starts a member that keeps up with the topic `live`, and commits at this interval."""
@@ -91,6 +120,33 @@ def slow_group(stage):
     member, offsets = stuck_group(stage), iter(range(2, 500))
     stage.write("jobs")
     stage.repeat(lambda: member.commit(next(offsets)), 1)
+
+
+def hot_partition(stage):
+    stage.topic("jobs", "1:2:3,2:3:1")
+    stage.kr("produce", "jobs", "-p", 0, "-T", "-1h", stdin=b"record\n" * 500)
+    member = stage.member(partitions=2).commit(0)
+    offsets = iter(range(1, 500))
+    stage.write("jobs")
+    stage.repeat(lambda: member.commit(next(offsets), only=[0]), 1)
+
+
+def idle_members(stage):
+    stage.topic("jobs", old=500)
+    member = stage.member().commit(0)
+    offsets = iter(range(1, 500))
+    stage.repeat(lambda: (stage.member(client="idle"), stage.ended.wait()), 0)
+    stage.write("jobs")
+    stage.repeat(lambda: (member.heartbeat(), member.commit(next(offsets))), 1)
+
+
+def added_partition(stage):
+    """The member keeps up with the only partition that it knows."""
+    stage.topic("live")
+    stage.write("live")
+    stage.consume("billing", 2)
+    stage.kr("topic", "add-partitions", "live", 2, "--yes")
+    stage.kr("produce", "live", "-p", 1, "-T", "-1h", stdin=b"record\n" * 50)
 
 
 def forgotten_group(stage):
@@ -139,14 +195,29 @@ def slow_polls(stage):
     stage.repeat(lambda: (members.pop().leave(), members.append(stage.member())), 5)
 
 
-def hanging_transaction(stage):
+def open_transaction(stage, is_registered):
+    """Blocks a group with a transaction. Its coordinator knows of it only if it is registered."""
     stage.topic("jobs")
-    connection, request = coordinator(stage.cluster.bootstrap, "old", 1), {"TransactionalId": "old", "TransactionTimeoutMs": 60_000}
+    connection = coordinator(stage.cluster.bootstrap, "old", 1)
+    request = {"TransactionalId": "old", "TransactionTimeoutMs": 900_000}
     producer = until("the id is known", lambda: (found := connection.ask("InitProducerId", 4, request))["ErrorCode"] == 0 and found)
-    records = batch(producer["ProducerId"], producer["ProducerEpoch"], 0, age=3600)
+    if is_registered:
+        fields = producer | request | {"Topics": [{"Name": "jobs", "Partitions": [0]}]}
+        names = ("TransactionalId", "ProducerId", "ProducerEpoch", "Topics")
+        connection.ask("AddPartitionsToTxn", 3, {f"V3AndBelow{name}": fields[name] for name in names})
+
+    records = batch(producer["ProducerId"], producer["ProducerEpoch"], 0, age=300 if is_registered else 3600)
     data = [{"Name": "jobs", "PartitionData": [{"Index": 0, "Records": records}]}]
-    connect(stage.brokers[0]).ask("Produce", 11, {"TransactionalId": "old", "Acks": -1, "TimeoutMs": 5000, "TopicData": data})
+    connect(stage.brokers[0]).ask("Produce", 8, {"TransactionalId": "old", "Acks": -1, "TimeoutMs": 5000, "TopicData": data})
     stage.member().commit(0)
+
+
+def hanging_transaction(stage):
+    open_transaction(stage, is_registered=False)
+
+
+def dead_producer(stage):
+    open_transaction(stage, is_registered=True)
 
 
 def offline_partition(stage):
@@ -179,12 +250,81 @@ def failed_disk(stage):
         stage.write("orders", partition)
 
 
+def failed_disk_and_loop(stage):
+    """The disk fails first, because scripted members do not follow a coordinator that moves."""
+    failed_disk(stage)
+    until("the broker has noticed", lambda: stage.items("doctor", "--only", "B03"), poll=0.3)
+    rebalance_loop(stage)
+
+
 def throttled_follower(stage):
     stage.kr("topic", "config", "set", "orders", "follower.replication.throttled.replicas=*", "--yes")
     stage.kr("broker", "config", "set", 3, "follower.replication.throttled.rate=1024", "--yes")
-    stage.dev("stop", 3)
+    fall_behind(stage)
+
+
+def throttled_leader(stage):
+    stage.kr("topic", "config", "set", "orders", "leader.replication.throttled.replicas=*", "--yes")
+    stage.kr("broker", "config", "set", 1, "leader.replication.throttled.rate=1024", "--yes")
+    fall_behind(stage)
+
+
+def fall_behind(stage):
+    """Lets broker 3 miss 30 MB of orders-0."""
+    stage.stop(3)
     stage.kr("produce", "orders", "-p", 0, "-z", "none", stdin=(b"x" * 10_000 + b"\n") * 3_000)
-    stage.dev("start", 3)
+    stage.start(3)
+
+
+def flapping_broker(stage):
+    node = min({2, 3} - {stage.controller()})
+    for _ in range(3):
+        stage.stop(node, "pause")
+        stage.fail("resume", node)
+        stage.kr("wait", "--for", "isr-full", "--timeout", "100s")
+
+
+def unclean_election(stage):
+    stage.topic("cache", "3:2", "-C", "min.insync.replicas=1")
+    stage.stop(2)
+    stage.kr("produce", "cache", stdin=b"record\n" * 100)
+    stage.stop(3)
+    stage.start(2)
+    stage.kr("partition", "leaders", "elect", "--unclean", "cache-0", "--yes")
+    stage.start(3)
+    stage.kr("wait", "--for", "isr-full", "--timeout", "100s")
+
+
+def restart_below_min_isr(stage):
+    stage.topic("strict", "1:2:3", "-C", "min.insync.replicas=3")
+    stage.stop(3)
+
+
+def wrong_port(stage):
+    stage.view_options = ("--address-map", f"{stage.brokers[1]}=127.0.0.1:{free_ports(1)[0]}")
+
+
+def misrouted_broker(stage):
+    """The address of broker 2 leads to broker 1, under another name."""
+    host, port = stage.brokers[0].rsplit(":", 1)
+    other_name = "localhost" if host == "127.0.0.1" else "127.0.0.1"
+    stage.view_options = ("--address-map", f"{stage.brokers[1]}={other_name}:{port}")
+
+
+def connection_limit(stage):
+    stage.kr("broker", "config", "set", 3, "listener.name.plaintext.max.connections=1", "--yes", "--timeout", "10s", check=False)
+
+
+def rolling_restart(stage):
+    def restart_all():
+        for node in (1, 2, 3):
+            stage.kr("broker", "can-stop", node, "--wait", "100s")
+            stage.stop(node)
+            time.sleep(5)
+            stage.start(node)
+        stage.kr("wait", "--for", "isr-full", "--timeout", "100s")
+
+    stage.meanwhile = restart_all
 
 
 def busy_groups(stage):
@@ -210,6 +350,31 @@ def busy_groups(stage):
         member.commit(stage.written["live"]).leave()
 
     stage.repeat(run_batch, 8)
+
+
+def rare_commits(stage):
+    """A sink and a job without members, which both last committed five minutes ago."""
+    stage.topic("jobs")
+    stage.kr("produce", "jobs", "-T", "-5m", stdin=b"record\n" * 50)
+    stage.member("sink").commit(0)
+    stage.kr("group", "reset", "checkpoints", "--topic", "jobs", "--to", "earliest", "--yes")
+    stage.write("jobs")
+
+
+def autoscaler(stage):
+    """A second member runs for 45 of every 90 seconds."""
+    stage.topic("live")
+    stage.write("live")
+    member = stage.member(topic="live")
+    stage.repeat(lambda: (member.heartbeat(), member.commit(stage.written["live"])), 1)
+
+    def scale():
+        extra = stage.member(topic="live")
+        stage.ended.wait(45)
+        extra.leave()
+        stage.ended.wait(45)
+
+    stage.repeat(scale, 0)
 
 
 def deployment(stage):

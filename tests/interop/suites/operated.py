@@ -1,12 +1,9 @@
 """A cluster of Apache Kafka or of `kr dev --profile real` in which brokers stop, for the suites `drills` and `prediction`."""
 
-import json
-
 import incidents
 from apache_cluster import ApacheCluster
 from cluster import Cluster
 from versions import NEWEST
-from waiting import until
 
 SETTINGS = {
     "transaction.partition.verification.enable": "false",
@@ -31,26 +28,6 @@ def dev(dynamic=False):
 
 class Operated(incidents.Stage):
     """Running cluster, with the actions that `kr` leaves to its operator."""
-
-    def document(self, *words, **options):
-        return json.loads(self.kr(*words, "-o", "json", check=False, **options).stdout)
-
-    def items(self, *words):
-        return self.document(*words)["items"]
-
-    def running(self):
-        return {broker["id"] for broker in self.items("broker", "list") if broker["fenced"] is False}
-
-    def stop(self, node, verb="stop"):
-        self.fail(verb, node)
-        if isinstance(self.cluster, ApacheCluster):
-            self.cluster.nodes[node].wait()
-        until(f"broker {node} is fenced", lambda: node not in self.running(), poll=0.3)
-
-    def start(self, *nodes):
-        for node in nodes:
-            self.cluster.restart(node) if isinstance(self.cluster, ApacheCluster) else self.dev("start", node)
-        until(f"brokers {nodes} run", lambda: self.running() >= set(nodes), 180, poll=0.5)
 
     def replace_disks(self, node):
         self.cluster.replace_disks(node) if isinstance(self.cluster, ApacheCluster) else self.dev("node", "replace-disk", node, "-y")

@@ -57,7 +57,9 @@ class ScriptedMember:
         self._identity |= {"MemberId": joined["MemberId"], "GenerationId": generation, "GenerationIdOrMemberEpoch": generation}
         count = len(self._partitions)
         assignment = topics + struct.pack(f">{count + 2}i", count, *self._partitions, -1)
-        self._ask("SyncGroup", 2, Assignments=[{"MemberId": joined["MemberId"], "Assignment": assignment}])
+        nothing = struct.pack(">hii", 0, 0, -1)
+        shares = {member["MemberId"]: nothing for member in joined["Members"]} | {joined["MemberId"]: assignment}
+        self._ask("SyncGroup", 2, Assignments=[{"MemberId": member, "Assignment": share} for member, share in shares.items()])
         return self
 
     def heartbeat(self):
@@ -65,9 +67,9 @@ class ScriptedMember:
         if self._ask("Heartbeat", 2)["ErrorCode"]:
             self.join()
 
-    def commit(self, offset):
-        """Commits the same offset in all partitions."""
-        partitions = [{"PartitionIndex": index, "CommittedOffset": offset} for index in self._partitions]
+    def commit(self, offset, only=None):
+        """Commits the same offset in all partitions, or only in these."""
+        partitions = [{"PartitionIndex": index, "CommittedOffset": offset} for index in only or self._partitions]
         self._ask("OffsetCommit", 6, Topics=[{"Name": self._topic, "Partitions": partitions}])
         return self
 

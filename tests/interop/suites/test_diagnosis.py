@@ -1,23 +1,22 @@
 """Every view names the true cause of an incident first, and none raises an alarm for a healthy cluster.
 
-The views get only an address, so they know no more about `kr dev` than about Apache Kafka. All start during the incident.
+The views start during the incident. Afterwards, the commands that they advise are run.
 """
 
 import concurrent.futures
-import dataclasses
 import json
 import pathlib
 import re
-import shlex
 import time
 import unittest
 import urllib.parse
-import urllib.request
 
 import incidents
 from apache_cluster import ApacheCluster, free_ports
-from cluster import KR, Cluster, is_disk_full
+from cluster import Cluster, is_disk_full
+from situations import SITUATIONS
 from versions import NEWEST
+from views import Views, fetch
 from waiting import Background, run, until
 
 RULES = pathlib.Path(__file__).parents[3] / "docs" / "admin" / "alerts.yml"
@@ -28,76 +27,11 @@ SETTINGS = {
     "offsets.topic.num.partitions": 4,
     "group.initial.rebalance.delay.ms": 0,
 }
-SEPARATE = ("--roles", "separate", "--controller-ids", "701,702,703")
-DYNAMIC = (*SEPARATE, "--quorum", "dynamic")
-
-
-@dataclasses.dataclass
-class Incident:
-    """`causes` has a pattern for the title of each alarm, in order. `name` is an object that the first one concerns."""
-
-    stage: object
-    causes: list
-    name: str
-    options: tuple = ()
-    on_apache: bool = False
-
-
-def fail(*words):
-    return lambda stage: stage.fail(*words)
-
-
-def both(*steps):
-    return lambda stage: [step(stage) for step in steps]
-
-
-DOWN, STUCK, LOOP = "broker 3 is down", "no progress in group billing", "group billing is in a rebalance loop"
-DISK, HANGING, LOST = "a disk of broker 2 has failed", "hanging transaction in jobs-0", "the quorum is lost: controllers"
-INCIDENTS = {
-    "dead_broker": Incident(fail("kill", 3), [DOWN], "orders-0", on_apache=True),
-    "stopped_broker": Incident(fail("stop", 3), [DOWN], "3"),
-    "frozen_broker": Incident(fail("pause", 3), ["broker 3 is (down, )?frozen"], "orders-2", on_apache=True),
-    "cut_off_controller": Incident(incidents.cut_off_controller, [r"broker \d is cut off"], "orders-0"),
-    "failed_disk": Incident(incidents.failed_disk, [DISK], "orders", ("--log-dirs", "2")),
-    "slow_link": Incident(lambda at: incidents.slow_links(at, 2, "--to", 3), ["the link .* 2 and 3"], "orders-1", SEPARATE),
-    "slow_broker": Incident(lambda at: incidents.slow_links(at, 3, "--to", "1-2"), ["the network of broker 3"], "orders-0", SEPARATE),
-    "throttled_follower": Incident(incidents.throttled_follower, ["a replication throttle holds"], "orders-0", ("--enforce-quotas",)),
-    "lost_quorum": Incident(fail("kill", 2, 3), [f"{LOST} 2,3"], "orders-0", on_apache=True),
-    "lost_separate_quorum": Incident(fail("kill", 701, 702), [f"{LOST} 701,702"], "orders-0", SEPARATE),
-    "frozen_dynamic_quorum": Incident(fail("pause", 701, 703), [f"{LOST} 701,703"], "orders", DYNAMIC),
-    "divided_controllers": Incident(lambda at: at.dev("partition", 701, 702, 703), ["the quorum has no leader"], "1", SEPARATE),
-    "dead_controller": Incident(fail("kill", 702), ["controller 702 is down"], "702", SEPARATE),
-    "lost_controller_disk": Incident(lambda at: at.dev("node", "replace-disk", 702, "-y"), [".* 702 has lost"], "702", DYNAMIC),
-    "no_offsets_topic": Incident(both(), ["no consumer group can work"], "new", ("-n1", "--set=offsets.topic.replication.factor=3")),
-    "hanging_transaction": Incident(incidents.hanging_transaction, [HANGING], "billing", on_apache=True),
-    "one_stuck_group_of_many": Incident(incidents.one_stuck_group_of_many, [STUCK], "billing", on_apache=True),
-    "slow_group": Incident(incidents.slow_group, ["group billing is too slow"], "billing"),
-    "partition_left_behind": Incident(incidents.partition_left_behind, [f"{STUCK}: it leaves jobs-1"], "billing", on_apache=True),
-    "quota": Incident(incidents.low_quota, [f"{STUCK}: a quota"], "billing", on_apache=True),
-    "expiring_records": Incident(incidents.expiring_records, ["group billing is about to lose"], "billing", on_apache=True),
-    "lost_records": Incident(incidents.lost_records, ["group billing has lost records"], "billing"),
-    "stuck_rebalance": Incident(incidents.stuck_rebalance, ["stuck rebalance of group billing"], "billing"),
-    "rebalance_loop": Incident(incidents.rebalance_loop, [LOOP], "billing", on_apache=True),
-    "slow_polls": Incident(incidents.slow_polls, [LOOP], "billing"),
-    "group_on_offline_partition": Incident(incidents.offline_partition, [DOWN], "billing", on_apache=True),
-    "rebalance_without_quorum": Incident(incidents.rebalance_without_quorum, [LOST], "billing"),
-    "dead_broker_and_stuck_group": Incident(both(incidents.stuck_group, fail("kill", 3)), [DOWN, STUCK], "jobs-0"),
-    "dead_broker_and_controller": Incident(fail("kill", 3, 701), ["controller 701 is down", DOWN], "701", SEPARATE),
-    "failed_disk_and_loop": Incident(both(incidents.rebalance_loop, incidents.failed_disk), [DISK, LOOP], "2", ("--log-dirs", "2")),
-}
 # Finding of `kr group explain` for the causes that lie in a group.
 GROUP_FINDINGS = {
-    "stuck-group": "stuck", "slow-group": "slow", "expiring-records": "expiring",
-    "lost-records": "out-of-range", "stuck-rebalance": "rebalancing",
+    "stuck-group": "stuck|unassigned", "slow-group": "slow", "expiring-records": "expiring",
+    "lost-records": "out-of-range", "stuck-rebalance": "rebalancing", "blocked-group": "blocked",
 }  # fmt: skip
-
-
-def fetch(url):
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=30) as response:
-            return response.read().decode()
-    except OSError:
-        return ""
 
 
 def setUpModule():
@@ -105,58 +39,26 @@ def setUpModule():
         raise RuntimeError("every view would report the full disk of this machine: set TMPDIR to another disk")
 
 
-class Views:
-    """A running screen, a running exporter, and the commands, for a user who has no dev clusters."""
-
-    def __init__(self, test, cluster):
-        self.home = cluster.home / "user"
-        self.home.mkdir()
-        self._env, self._address = {"HOME": str(self.home), "PATH": cluster.env["PATH"]}, ("-b", cluster.bootstrap)
-        exporter = test.enterContext(Background([KR, "pulse", "--listen", "0", *self._address], self.home / "exporter", env=self._env))
-        self.url = until("it listens", lambda: exporter.running() and re.search(r"http://\S+", exporter.err.read_text()))[0]
-        self._tmux("new", "-d", "-x", 100, "-y", 40, shlex.join([KR, "tui", "--ascii", *self._address]))
-        test.addCleanup(self._tmux, "kill-server")
-        until("the screen is drawn", lambda: "Pulse" in self.screen())
-        self._tmux("send-keys", "A")
-
-    def _tmux(self, *words):
-        return run(["tmux", "-S", self.home / "tmux", *words], env=self._env).stdout.decode()
-
-    def screen(self):
-        return self._tmux("capture-pane", "-p")
-
-    def document(self, *words):
-        done = run([KR, *words, *self._address, "-o", "json"], env=self._env, check=False)
-        return json.loads(done.stdout)
-
-    def of_screen(self):
-        return re.findall(r"^\| (\S.*?) !!? *[|#]$", self.screen(), re.MULTILINE)
-
-    def of_exporter(self):
-        return re.findall(r'cause="([^"]*)",severity="(?:error|warning)"', fetch(self.url))
-
-    def of_commands(self, *name):
-        """Returns the alarms of `kr doctor`, `kr pulse` and `kr explain`."""
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            doctor, pulse, explain = pool.map(lambda words: self.document(*words), (["doctor"], ["pulse"], ["explain", *name]))
-        found = (doctor["summary"]["causes"], pulse["items"][0]["causes"], explain["items"])
-        return [[cause for cause in causes if cause["severity"] != "info"] for causes in found]
-
-
 def dev_cluster(*options):
     return Cluster("diagnosis", "--profile", "real", *(f"--set={key}={value}" for key, value in SETTINGS.items()), *options)
 
 
-def apache_cluster():
-    return ApacheCluster("diagnosis", NEWEST, settings=SETTINGS)
+def check(test, cluster, situation):
+    test.maxDiff = None
+    stage = incidents.Stage(test.enterContext(cluster), test)
+    situation.stage(stage)
+    views = Views(test, cluster, stage.view_options)
+    if situation.causes:
+        follow_advice(test, stage, views, check_incident(test, views, situation))
+    else:
+        check_healthy(test, views, stage.meanwhile, situation.seconds)
 
 
-def check(test, cluster, incident):
-    incident.stage(incidents.Stage(test.enterContext(cluster), test))
-    views = Views(test, cluster)
+def check_incident(test, views, incident):
+    """Returns the alarms."""
     fits = lambda titles: len(titles) == len(incident.causes) and all(map(re.match, incident.causes, titles))
     until("the screen names the causes", lambda: fits(views.of_screen()), 60, views.screen, poll=0.5)
-    doctor, pulse, explain = views.of_commands(incident.name)
+    doctor, pulse, explain = views.of_commands(*incident.name.split())
     for view, causes in (("doctor", doctor), ("pulse", pulse)):
         test.assertTrue(fits([cause["title"] for cause in causes]), f"{view}: {causes}")
     test.assertRegex(explain[0]["title"], incident.causes[0])
@@ -167,42 +69,43 @@ def check(test, cluster, incident):
         explained = views.document("group", "explain", "billing")
         test.assertEqual([], explained["errors"])
         findings = explained["items"][0]["findings"]
-        test.assertEqual(GROUP_FINDINGS.get(kinds[0], kinds[0]), findings[0]["id"], findings)
+        test.assertIn(findings[0]["id"], GROUP_FINDINGS.get(kinds[0], kinds[0]).split("|"), findings)
     elif "-" in incident.name:
         evidence = views.document("partition", "explain", incident.name)["items"][0]["evidence"]
         test.assertRegex(evidence[0]["finding"], incident.causes[0])
+    return doctor
+
+
+def follow_advice(test, stage, views, causes):
+    """Runs the advised commands, except for those that confirm a repair which the operator makes."""
+    for cause in causes:
+        for line in re.findall(r"`(kr [^`]+)`", " ".join(cause["next"])):
+            if re.search(r" (wait --for|doctor --only) ", line):
+                continue
+            if "group reset" in line:
+                stage.kr("group", "member", "remove", "billing", "--all", "--yes", check=False)
+            done = views.type(line)
+            # A check that finds the problem exits with 3, and the test of the connection with 4.
+            expected = (0, 3, 4) if "context doctor" in line else (0, 3)
+            test.assertIn(done.returncode, expected, f"{line}: {done.stderr.decode()}")
+
+
+def check_healthy(test, views, meanwhile, seconds):
+    end = time.monotonic() + seconds
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        action = pool.submit(meanwhile)
+        while time.monotonic() < end or not action.done():
+            commands = pool.submit(views.of_commands)
+            while not commands.done():
+                time.sleep(1)
+                test.assertEqual(([], []), (views.of_screen(), views.of_exporter()), views.screen())
+            test.assertEqual([[], [], []], commands.result())
+        action.result()
+    until("everything was checked", lambda: re.search(r"^kr_pulse_alarms\S* 0$", fetch(views.url), re.MULTILINE))
 
 
 class OnDev(unittest.TestCase):
-    """One test for each incident, and the healthy situations."""
-
-    def check_healthy(self, situation, seconds):
-        cluster = self.enterContext(dev_cluster())
-        situation(incidents.Stage(cluster, self))
-        views, end = Views(self, cluster), time.monotonic() + seconds
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            while time.monotonic() < end:
-                commands = pool.submit(views.of_commands)
-                while not commands.done():
-                    time.sleep(1)
-                    self.assertEqual(([], []), (views.of_screen(), views.of_exporter()), views.screen())
-                self.assertEqual([[], [], []], commands.result())
-        until("everything was checked", lambda: re.search(r"^kr_pulse_alarms\S* 0$", fetch(views.url), re.MULTILINE))
-
-    def test_healthy_new_cluster(self):
-        self.check_healthy(both(), 5)
-
-    def test_healthy_groups_of_ten_kinds(self):
-        self.check_healthy(incidents.busy_groups, 140)
-
-    def test_healthy_forgotten_group(self):
-        self.check_healthy(incidents.forgotten_group, 15)
-
-    def test_healthy_deployment(self):
-        self.check_healthy(incidents.deployment, 35)
-
-    def test_healthy_throttled_move(self):
-        self.check_healthy(incidents.throttled_move, 15)
+    """One test for each situation, and those that need more than the table offers."""
 
     def test_prometheus_scrapes_odd_names_fires_a_rule_and_fills_the_dashboard(self):
         cluster, odd = self.enterContext(dev_cluster()), 'a "b" \\ {c=1}\nd'
@@ -249,10 +152,15 @@ class OnDev(unittest.TestCase):
 
 
 class OnApache(unittest.TestCase):
-    """The incidents that need no fault injection."""
+    """The situations that need no fault injection."""
 
 
-for _name, _incident in INCIDENTS.items():
-    setattr(OnDev, f"test_{_name}", lambda test, it=_incident: check(test, dev_cluster(*it.options), it))
-    if _incident.on_apache:
-        setattr(OnApache, f"test_{_name}", lambda test, it=_incident: check(test, apache_cluster(), it))
+def apache_cluster(shape):
+    return ApacheCluster("diagnosis", NEWEST, settings=SETTINGS, **shape)
+
+
+for _name, _situation in SITUATIONS.items():
+    if _situation.dev is not None:
+        setattr(OnDev, f"test_{_name}", lambda test, it=_situation: check(test, dev_cluster(*it.dev), it))
+    if _situation.apache:
+        setattr(OnApache, f"test_{_name}", lambda test, it=_situation: check(test, apache_cluster(it.apache), it))

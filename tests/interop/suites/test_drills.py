@@ -42,7 +42,9 @@ class Drills:
         self.follow(f"plan drain {broker}", "reassign run")
 
     def end(self):
-        causes = lambda: without_full_disk(self.at.document("doctor")["summary"]["causes"])
+        # An unclean election stays an alarm for an hour.
+        is_present = lambda cause: cause["cause"] != "unclean-election"
+        causes = lambda: without_full_disk([it for it in self.at.document("doctor")["summary"]["causes"] if is_present(it)])
         until("the cluster is healthy", lambda: causes() == [], 90, causes, poll=1)
         self.at.fill("orders", 30)
         self.at.check_records("orders", 330)
@@ -119,12 +121,17 @@ class Drills:
 
     def test_record_that_blocks_a_group(self):
         at = self.begin()
-        member = incidents.stuck_group(at)
+        at.topic("jobs", "1:2:3,2:3:1")
+        at.kr("produce", "jobs", "-p", 1, "-T", "-1h", stdin=b"record\n" * 500)
+        member = at.member(partitions=2).commit(0).commit(1, only=[1])
+        at.write("jobs")
+        at.repeat(lambda: member.commit(at.written["jobs"], only=[0]), 1)
         skip = self.advice(self.follow("group peek"), "group reset")
-        member.leave()
+        at.ended.set()
+        at.kr("group", "member", "remove", "billing", "--all", "--yes")
         run([KR, *shlex.split(skip), "--yes"], env=at.cluster.env)
-        self.assertEqual(498, len(at.kr("consume", "jobs", "-g", "billing", "-n", 498).stdout.split()))
-        self.assertEqual([2], [row["offset"] for row in at.items("group", "peek", "billing") if row["next"]])
+        self.assertEqual([2], [row["offset"] for row in at.items("group", "peek", "billing", "--topic", "jobs:1") if row["next"]])
+        at.kr("group", "delete", "billing", "--yes")
         self.end()
 
 
