@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
-use kr_client::cluster_view::Topic;
+use kr_client::cluster_view::{Partition, Topic};
 use kr_health::{BrokerEvent, BrokerStep, History};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
@@ -20,14 +20,33 @@ const TAIL_RECORDS: i64 = 20_000;
 const TAIL_BYTES: i32 = 4 * 1024 * 1024;
 /// Maximum time to wait. Controllers are often closed to clients.
 const WAIT: Duration = Duration::from_secs(1);
+/// The same if the events can decide whether something is an alarm.
+const WAIT_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// Returns the recent events of the nodes and of these topics, or none if the cluster does not offer its log.
 pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> History {
-    // A controller's listener has its own security settings, and a rejected password can lock the account.
-    if client.options().security.protocol().is_sasl() {
+    let has_signs = topics.iter().flat_map(|topic| &topic.partitions).any(shows_recent_failure);
+    // A controller's listener has its own security settings. Regular checks should not fill its log with failed logins.
+    if client.options().security.protocol().is_sasl() && !has_signs {
         return History::default();
     }
-    timeout(client.patience(WAIT), read_tail(client, quorum, topics)).await.ok().flatten().unwrap_or_default()
+
+    let read = async {
+        let history = read_tail(client, quorum, topics).await;
+        if history.is_some() || !has_signs {
+            return history;
+        }
+        // The leader of the quorum may be the node that is restarting.
+        let newer =
+            client.describe_quorum().await.ok().filter(|newer| newer.leader_epoch != quorum.leader_epoch)?;
+        read_tail(client, &newer, topics).await
+    };
+    let wait = if has_signs { WAIT_AFTER_FAILURE } else { WAIT };
+    timeout(client.patience(wait), read).await.ok().flatten().unwrap_or_default()
+}
+
+fn shows_recent_failure(partition: &Partition) -> bool {
+    partition.isr.len() < partition.replicas.len() || partition.leader.as_ref() != partition.replicas.first()
 }
 
 async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Option<History> {

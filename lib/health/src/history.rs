@@ -9,6 +9,9 @@ use kr_wire::ids::NodeId;
 /// Time that a broker may take for each step of a restart: to shut down, to start, and to catch up.
 pub(crate) const RESTART_TAKES: Duration = Duration::from_secs(120);
 
+/// Time in which a broker that was unfenced opens its listeners, and a poll finds them open.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+
 /// Recent events in a cluster.
 #[derive(Clone, Debug, Default)]
 pub struct History {
@@ -78,6 +81,13 @@ impl History {
     pub(crate) fn is_shut_down(&self, id: NodeId) -> bool {
         self.shut_down.contains(&id)
             || self.steps_of(id).ends_with(&[BrokerStep::ShuttingDown, BrokerStep::Fenced])
+    }
+
+    /// Returns true if a broker was unfenced so recently that it may not have answered since.
+    pub(crate) fn has_just_returned(&self, id: NodeId) -> bool {
+        self.events_of(id)
+            .last()
+            .is_some_and(|last| last.step == BrokerStep::Unfenced && last.age < ANSWERS_WITHIN)
     }
 
     /// Returns true if a broker has just taken a step of a clean restart.

@@ -78,6 +78,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let ignored = ignored.map(|ignored| format!("; {ignored}")).unwrap_or_default();
     let result = match (findings.len(), skipped.len()) {
+        (0, 0) if causes.iter().any(Cause::is_alarm) => "no check fails".to_owned(),
         (0, 0) => "no problems found".to_owned(),
         (found, 0) => counted(found, "finding"),
         (found, skipped) => {

@@ -6,6 +6,7 @@ use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use super::diagnose;
 use crate::cause::{Cause, Effects, Subject};
 use crate::facts::Facts;
+use crate::kind::Family;
 
 /// Returns those of a cluster's `causes` that concern an object. Their effects and their advice cover only that object.
 pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Cause> {
@@ -23,6 +24,9 @@ pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Caus
             same_kind().find(|own| own.scope.nodes.is_empty() && !own.kind.is_of_group())
         });
         match own {
+            Some(own) if cause.kind.family() == Family::Replication => {
+                Cause { effects: own.effects, next: own.next.clone(), ..cause.clone() }
+            }
             Some(own) => {
                 // The remedy for a broker changes all of its partitions.
                 let proposal = if cause.scope.nodes.is_empty() { &own.proposal } else { &cause.proposal };
@@ -91,5 +95,14 @@ mod tests {
 
         let first = Subject::Partition(TopicPartition::new("orders", PartitionId(0)));
         assert_eq!(causes_of(&first, &facts, &all)[0].effects.under_replicated, 1);
+    }
+
+    #[test]
+    fn slow_broker_has_the_same_title_for_one_partition() {
+        let facts = crate::diagnose::tests::lagging(&[(1, 3), (2, 3), (3, 1), (3, 2)]);
+        let all = diagnose(&facts);
+
+        let first = Subject::Partition(TopicPartition::new("orders", PartitionId(0)));
+        assert_eq!(causes_of(&first, &facts, &all)[0].title, all[0].title);
     }
 }

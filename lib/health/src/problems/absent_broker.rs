@@ -6,7 +6,7 @@ use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
-use crate::cause::Cause;
+use crate::cause::{Cause, Effects};
 use crate::check_id::CheckId;
 use crate::facts::{Data, Facts};
 use crate::history::RESTART_TAKES;
@@ -112,7 +112,10 @@ fn restarting(id: NodeId) -> Cause {
 pub(crate) fn excuse_restart(facts: &Facts, cause: &mut Cause) {
     let is_restart = cause.kind.family() == Family::AbsentBroker
         && cause.scope.nodes.iter().all(|id| facts.history.is_restarting(*id));
-    if !is_restart || cause.effects.stops_writes() {
+    let is_starting = cause.kind == CauseKind::BrokerUnreachable
+        && cause.scope.nodes.iter().all(|id| facts.history.has_just_returned(*id));
+    let harm = if is_starting { Effects { silent_leader: 0, ..cause.effects } } else { cause.effects };
+    if !is_restart || harm.stops_writes() {
         return;
     }
 
@@ -207,7 +210,7 @@ mod tests {
         for steps in [&[ShuttingDown][..], &[ShuttingDown, Fenced, crate::BrokerStep::Unfenced]] {
             let mut facts = Facts { history: steps_of_broker_3(steps), ..lagging(&[(3, 1), (3, 2)]) };
             facts.unreachable.insert(NodeId(3), "refused".to_owned());
-            assert!(crate::diagnose(&facts)[0].is_alarm(), "it still leads a partition");
+            assert_eq!(crate::diagnose(&facts)[0].is_alarm(), steps == [ShuttingDown], "as a leader");
 
             orders(&mut facts).partitions.pop();
             assert!(!crate::diagnose(&facts)[0].is_alarm(), "{steps:?}");

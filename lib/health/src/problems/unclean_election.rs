@@ -14,7 +14,17 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let title = match &partitions[..] {
         [] => return None,
         [partition] => format!("unclean leader election of {partition}: records may be lost"),
-        many => format!("{} unclean leader elections: records may be lost", many.len()),
+        many => {
+            format!("{} unclean leader elections, the last of {}: records may be lost", many.len(), many[0])
+        }
+    };
+
+    let topic = facts.topics.iter().find(|topic| *topic.name == *partitions[0].topic);
+    let newest = topic.and_then(|topic| topic.partition(partitions[0].partition));
+    let evidence = if newest.is_some_and(|partition| partition.replicas.len() == 1) {
+        "its only replica returned after a failure, so records that were not flushed may be lost"
+    } else {
+        "a replica became the leader without being known to have all committed records"
     };
 
     let next = format!(
@@ -22,7 +32,7 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
         operand(&partitions[0].topic)
     );
     let mut cause = Cause::new(CauseKind::UncleanElection, "partitions", title)
-        .because(["a replica became the leader without being known to have all committed records".to_owned()])
+        .because([evidence.to_owned()])
         .then(next)
         .error();
     for partition in partitions {

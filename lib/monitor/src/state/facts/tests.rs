@@ -154,7 +154,7 @@ fn unclean_elections_are_an_alarm_for_an_hour() {
     ]);
     assert_eq!(texts(&cluster), ["unclean leader election of orders-0: records may be lost"]);
     cluster.apply_events(vec![elected(4_000, 1, Some(true))]);
-    assert_eq!(texts(&cluster), ["2 unclean leader elections: records may be lost"]);
+    assert_eq!(texts(&cluster), ["2 unclean leader elections, the last of orders-1: records may be lost"]);
     cluster.tick(Time(3_700_000));
     assert_eq!(texts(&cluster), [""; 0]);
 }
