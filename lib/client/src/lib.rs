@@ -17,6 +17,7 @@
 //! - **Data from a cluster is not trusted.** `kr-wire` limits sizes, counts and nesting before it decodes anything.
 //!   Text is not escaped here; the code that displays it must do this.
 
+mod aborted;
 pub mod admin;
 mod attempt;
 mod bootstrap;

@@ -13,7 +13,7 @@ use kr_client::Client;
 use kr_client::Error;
 use kr_client::admin::{
     ActiveProducer, Bounds, ConfigTarget, ConsumedPartitions, GroupDescription, OffsetSpec, Position,
-    Positions, TopicPartition, TransactionFilter,
+    Positions, RecordTimes, TopicPartition, TransactionFilter,
 };
 use kr_client::cluster_view::Topic;
 
@@ -96,7 +96,14 @@ pub async fn read_next_records(
     lookup: RecordLookup,
 ) {
     let mut wanted = wanted_records(observations);
-    let (mut left, mut largest) = (lookup.bytes, None);
+    let positions = observations.iter().flat_map(|seen| &seen.positions);
+    let open_from: BTreeMap<TopicPartition, Offset> = positions
+        .filter(|(_, position)| position.log.stable_end < position.log.end)
+        .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))
+        .collect();
+
+    let mut left = lookup.bytes;
+    let mut largest = None;
     for _ in 0..lookup.rounds {
         if wanted.is_empty() || left == 0 {
             break;
@@ -108,7 +115,7 @@ pub async fn read_next_records(
                 round.entry(record.partition.clone()).or_insert(record.offset);
             }
         }
-        let found = client.find_record_times(&round, IsolationLevel::ReadUncommitted).await;
+        let found = first_records(client, &round, &open_from).await;
         let sizes = found.values().filter_map(|found| Some(found.as_ref().ok()?.as_ref()?.fetched_bytes));
         left = left.saturating_sub(sizes.clone().sum());
         largest = largest.max(sizes.max());
@@ -128,6 +135,24 @@ pub async fn read_next_records(
             seen.times.partitions.entry(record.partition).or_default().set_next(next);
         }
     }
+}
+
+/// Finds the first record from each offset that was not aborted. `open_from` has the starts of open transactions.
+async fn first_records(
+    client: &Client,
+    offsets: &BTreeMap<TopicPartition, Offset>,
+    open_from: &BTreeMap<TopicPartition, Offset>,
+) -> RecordTimes {
+    let mut found = client.find_record_times(offsets, IsolationLevel::ReadCommitted).await;
+
+    let at_end = offsets.iter().filter(|(partition, _)| !matches!(found.get(partition), Some(Ok(Some(_)))));
+    let undecided: BTreeMap<_, _> = at_end
+        .filter_map(|(partition, offset)| Some((partition.clone(), *offset.max(open_from.get(partition)?))))
+        .collect();
+    if !undecided.is_empty() {
+        found.extend(client.find_record_times(&undecided, IsolationLevel::ReadUncommitted).await);
+    }
+    found
 }
 
 /// Adds what explains the observations: the partitions of the subscribed topics, the reasons for unknown ends, the

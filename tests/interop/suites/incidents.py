@@ -195,9 +195,8 @@ def slow_polls(stage):
     stage.repeat(lambda: (members.pop().leave(), members.append(stage.member())), 5)
 
 
-def open_transaction(stage, is_registered):
-    """Blocks a group with a transaction. Its coordinator knows of it only if it is registered."""
-    stage.topic("jobs")
+def open_transaction(stage, is_registered, age):
+    """Writes a record of this age to `jobs`. The coordinator knows of the transaction only if it is registered."""
     connection = coordinator(stage.cluster.bootstrap, "old", 1)
     request = {"TransactionalId": "old", "TransactionTimeoutMs": 900_000}
     producer = until("the id is known", lambda: (found := connection.ask("InitProducerId", 4, request))["ErrorCode"] == 0 and found)
@@ -206,18 +205,30 @@ def open_transaction(stage, is_registered):
         names = ("TransactionalId", "ProducerId", "ProducerEpoch", "Topics")
         connection.ask("AddPartitionsToTxn", 3, {f"V3AndBelow{name}": fields[name] for name in names})
 
-    records = batch(producer["ProducerId"], producer["ProducerEpoch"], 0, age=300 if is_registered else 3600)
+    records = batch(producer["ProducerId"], producer["ProducerEpoch"], 0, age=age)
     data = [{"Name": "jobs", "PartitionData": [{"Index": 0, "Records": records}]}]
     connect(stage.brokers[0]).ask("Produce", 8, {"TransactionalId": "old", "Acks": -1, "TimeoutMs": 5000, "TopicData": data})
-    stage.member().commit(0)
 
 
 def hanging_transaction(stage):
-    open_transaction(stage, is_registered=False)
+    stage.topic("jobs")
+    open_transaction(stage, is_registered=False, age=3600)
+    stage.member().commit(0)
 
 
 def dead_producer(stage):
-    open_transaction(stage, is_registered=True)
+    stage.topic("jobs")
+    open_transaction(stage, is_registered=True, age=300)
+    stage.member().commit(0)
+
+
+def aborted_records(stage):
+    """The group has nothing to read: each new producer aborts the transaction of the one before."""
+    stage.topic("jobs")
+    open_transaction(stage, is_registered=True, age=3600)
+    open_transaction(stage, is_registered=True, age=0)
+    stage.member().commit(0)
+    stage.repeat(lambda: open_transaction(stage, is_registered=True, age=0), 2)
 
 
 def offline_partition(stage):

@@ -104,6 +104,7 @@ SITUATIONS = {
     "healthy_groups_of_ten_kinds": healthy(staged.busy_groups, 140),
     "healthy_forgotten_group": healthy(staged.forgotten_group, 15),
     "healthy_rare_commits": healthy(staged.rare_commits, 30),
+    "healthy_aborted_records": healthy(staged.aborted_records, 30),
     "healthy_deployment": healthy(staged.deployment, 35),
     "healthy_autoscaler": healthy(staged.autoscaler, 200),
     "healthy_throttled_move": healthy(staged.throttled_move, 15, THREE),

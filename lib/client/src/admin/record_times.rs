@@ -15,6 +15,7 @@ use kr_wire::ids::{NodeId, Offset};
 
 use super::all_results;
 use crate::Client;
+use crate::aborted::AbortedProducers;
 use crate::error::Error;
 use crate::fetch::{self, ConsumerOptions, FetchRange, FetchResult};
 use crate::topic_partition::TopicPartition;
@@ -192,7 +193,11 @@ fn next_step(
         // If a response is full, the remaining partitions are empty.
         return if is_behind && !is_alone { Step::Alone } else { Step::Done(Ok(None)) };
     };
-    match first_record(bytes, from) {
+    match first_record(
+        bytes,
+        from,
+        AbortedProducers::new(answer.aborted_transactions.as_deref().unwrap_or_default()),
+    ) {
         Err(error) => {
             let what = format!("read {topic_partition} at offset {from}");
             Step::Done(Err(Error::Records { what, reason: error.to_string() }))
@@ -211,8 +216,12 @@ fn next_step(
 }
 
 /// Returns the first record at or after an offset that is not a control record, and the end of the complete batches.
-/// Records of aborted transactions are accepted, because their timestamps are just as good.
-fn first_record(bytes: &[u8], from: Offset) -> Result<(Option<RecordTime>, Offset), BatchError> {
+/// With `read_committed`, the broker names the aborted transactions, whose records are skipped as well.
+fn first_record(
+    bytes: &[u8],
+    from: Offset,
+    mut aborted: AbortedProducers,
+) -> Result<(Option<RecordTime>, Offset), BatchError> {
     let mut reached = from;
     for batch in Batches::of_any_format(bytes) {
         let batch = batch?;
@@ -222,7 +231,7 @@ fn first_record(bytes: &[u8], from: Offset) -> Result<(Option<RecordTime>, Offse
         }
         batch.verify_crc()?;
         reached = next;
-        if batch.header.attributes.is_control() {
+        if aborted.leaves_out(&batch) || batch.header.attributes.is_control() {
             continue;
         }
         let payload = batch.payload(Limit::default())?;

@@ -1,24 +1,15 @@
 //! Extracts the requested batches of a partition from a response. Skips earlier records, control records and aborted
 //! transactions. Does no I/O.
-//!
-//! The broker reports producer and first offset of each aborted transaction (KIP-98). From there on, the transactional
-//! batches of this producer are skipped until its abort marker.
-
-use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use kr_wire::batch::{Batch, BatchError, Batches};
-use kr_wire::compression::Limit;
-use kr_wire::control::control_type;
+use kr_wire::batch::{BatchError, Batches};
 use kr_wire::fetch::AbortedTransaction;
-use kr_wire::ids::{LeaderEpoch, Offset, ProducerId};
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::chunk::{StoredBatch, unreadable};
+use crate::aborted::AbortedProducers;
 use crate::admin::TopicPartition;
 use crate::error::Error;
-
-/// Type of an abort marker (`ControlRecordType.ABORT`).
-const ABORT: i16 = 0;
 
 /// Received data with the requested range.
 pub(super) struct FetchedPart<'a> {
@@ -119,59 +110,16 @@ pub(crate) fn decode_ranges(
     Ok(batches)
 }
 
-/// Producers whose batches are skipped at the current position.
-struct AbortedProducers {
-    ahead: BTreeMap<(Offset, ProducerId), ()>,
-    open: BTreeSet<ProducerId>,
-}
-
-impl AbortedProducers {
-    fn new(transactions: &[AbortedTransaction]) -> Self {
-        let key = |aborted: &AbortedTransaction| ((aborted.first_offset, aborted.producer_id), ());
-        Self { ahead: transactions.iter().map(key).collect(), open: BTreeSet::new() }
-    }
-
-    /// Advances to a batch. Returns true if it belongs to an aborted transaction.
-    fn leaves_out(&mut self, batch: &Batch<'_>) -> bool {
-        let Some(producer) = batch.header.producer_id else { return false };
-        while let Some(entry) = self.ahead.first_entry() {
-            let (first_offset, aborted) = *entry.key();
-            if first_offset > batch.header.last_offset() {
-                break;
-            }
-            entry.remove();
-            self.open.insert(aborted);
-        }
-        let attributes = batch.header.attributes;
-        if !attributes.is_transactional() {
-            return false;
-        }
-        if attributes.is_control() {
-            if is_abort(batch) {
-                self.open.remove(&producer);
-            }
-            return true;
-        }
-        self.open.contains(&producer)
-    }
-}
-
-fn is_abort(batch: &Batch<'_>) -> bool {
-    let Ok(payload) = batch.payload(Limit::default()) else { return false };
-    let first = payload.records().next();
-    let key = first.and_then(Result::ok).and_then(|record| record.key);
-    key.and_then(|key| control_type(key).ok()) == Some(ABORT)
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
     use kr_wire::batch::BatchBuilder;
     use kr_wire::compression::Codec;
-    use kr_wire::ids::PartitionId;
+    use kr_wire::ids::{PartitionId, ProducerId};
 
     use super::*;
+    use crate::aborted::ABORT;
 
     fn batch(base: i64, values: &[&str], codec: Codec) -> Vec<u8> {
         let mut builder = BatchBuilder::new(Offset(base)).codec(codec);

@@ -206,8 +206,12 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
     } else if has_lag {
         times.unread = written(at_ms, position, earlier).or(times.unread);
     }
+    let may_be_aborted = |record: &RecordTime| {
+        let was_open = earlier.position.log.stable_end.is_some_and(|stable| stable <= record.offset);
+        was_open && Some(record.offset) < position.log.stable_end
+    };
     let is_valid = |next: &&NextRecord| match next {
-        NextRecord::Found(_) => is_same_record,
+        NextRecord::Found(record) => is_same_record && !may_be_aborted(record),
         NextRecord::Missing => is_same_record && earlier.position.log.end == position.log.end,
         NextRecord::Denied { at_ms: denied_ms, .. } => at_ms - denied_ms < DENIED_FOR_MS,
     };
