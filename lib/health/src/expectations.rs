@@ -142,6 +142,11 @@ impl Expectations {
         has_excused
     }
 
+    /// Returns true if a group is an alarm according to these expectations.
+    pub fn is_alarm(&self, group: &GroupSummary) -> bool {
+        !self.ignores_group(&group.id) && self.problem_of(group).is_some_and(|problem| problem.is_alarm)
+    }
+
     /// Returns the problem that a group has according to these expectations.
     pub fn problem_of(&self, group: &GroupSummary) -> Option<GroupProblem> {
         let is_ignored = |problem: &GroupProblem| {

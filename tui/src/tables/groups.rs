@@ -143,7 +143,15 @@ pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
         (None, Some(summary)) => summary.verdict,
         (None, None) => cluster_state.group_track(id)?.report()?.verdict,
     };
+    // Recordings of earlier releases have no summaries.
+    let is_note = cluster_state
+        .group_summary(id)
+        .is_some_and(|summary| !cluster_state.unrecorded.expectations.is_alarm(summary));
+
     let (rank, word, tone) = match verdict {
+        GroupVerdict::Stuck | GroupVerdict::Blocked | GroupVerdict::Slow | GroupVerdict::Dead if is_note => {
+            (5, verdict.name(), Tone::Note)
+        }
         GroupVerdict::Stuck => (9, "stuck !!", Tone::Bad),
         GroupVerdict::Blocked => (8, "blocked !!", Tone::Bad),
         GroupVerdict::Slow => (7, "slow !", Tone::Warn),
