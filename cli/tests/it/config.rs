@@ -221,8 +221,8 @@ fn missing_quorum_is_reported() {
     insta::assert_snapshot!(kr_on(&cluster, &["quorum", "status"]).page(), @"
     [exit 1]
     [stderr]
-    error: this cluster has no metadata quorum
-    hint: it stores its metadata in ZooKeeper, or is older than Kafka 2.7
+    error: this cluster reports no metadata quorum
+    hint: hosted services and other implementations of Kafka manage their metadata themselves
     ");
     assert_eq!(kr_on(&cluster, &["cluster", "nodes"]).code, 0);
 }

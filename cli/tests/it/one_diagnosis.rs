@@ -107,12 +107,12 @@ impl Scenario {
             brokers: self.brokers().map(broker).collect(),
             topics: vec![topic.clone()],
             topic_configs: BTreeMap::from([("orders".to_owned(), settings)]),
-            caps_min_isr: true,
             under_way: Some(BTreeMap::from([(Self::topic_partition(), moving)])),
             ..Facts::default()
         };
-        let finds =
-            |id: &str| checks().any(|check| check.id.name() == id && !(check.rule.judge)(&evidence).is_empty());
+        let finds = |id: &str| {
+            checks().any(|check| check.id.name() == id && !(check.rule.judge)(&evidence).is_empty())
+        };
         let state = match () {
             () if finds("P01") => "offline",
             () if finds("P02") => "below min ISR",

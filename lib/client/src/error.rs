@@ -332,9 +332,9 @@ impl Error {
             Self::Disconnected { .. } | Self::NotABroker { .. } | Self::Malformed { .. } => Some(
                 "check that this is the listener of a Kafka broker and that security.protocol matches it",
             ),
-            Self::Unsupported { .. } => {
-                Some("the cluster may be too old, or may not use KRaft: see `kr cluster api-versions`")
-            }
+            Self::Unsupported { .. } => Some(
+                "this cluster does not offer the request; `kr cluster api-versions` lists those that it does",
+            ),
             Self::Broker { code, .. } => hint_of(*code),
             _ => None,
         }

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::features::METADATA_VERSION;
+use kr_kafka::profile::{ClusterProfile, MetadataStore};
+use kr_wire::api::ApiKey;
 use kr_wire::messages::ApiVersionsResponse;
 
 /// Feature of the cluster, such as `metadata.version`.
@@ -64,18 +67,24 @@ impl NodeVersions {
     }
 
     /// Returns the metadata offset that a broker has applied. A broker in ZooKeeper mode, which runs beside KRaft brokers
-    /// during a migration, reports the version of a ZooKeeper node instead. Only such a broker supports LeaderAndIsr.
+    /// during a migration, reports the version of a ZooKeeper node instead.
     pub fn applied_offset(&self) -> Option<i64> {
-        const LEADER_AND_ISR: i16 = 4;
-        self.finalized_epoch.filter(|_| self.range(LEADER_AND_ISR).is_none())
+        if self.profile().store == MetadataStore::ZooKeeper { None } else { self.finalized_epoch }
     }
 
-    /// Returns true if the broker never requires more in-sync replicas than a partition has, whatever
-    /// `min.insync.replicas` says. This applies from Kafka 3.7 on (KAFKA-15583), recognised by the version of
-    /// DescribeCluster.
-    pub fn caps_min_isr(&self) -> bool {
-        const DESCRIBE_CLUSTER: i16 = 60;
-        self.range(DESCRIBE_CLUSTER).is_some_and(|(_, highest)| highest >= 1)
+    /// Returns true if the node has an API in any version.
+    pub fn offers(&self, api: ApiKey) -> bool {
+        self.range(api as i16).is_some()
+    }
+
+    /// Returns the kind and the release of the node.
+    pub fn profile(&self) -> ClusterProfile {
+        let metadata = self.features.iter().find(|feature| feature.name == METADATA_VERSION);
+        let highest = |range: Option<(i16, i16)>| range.map(|(_, highest)| highest);
+        ClusterProfile::detect(
+            |key| highest(self.range(key)),
+            metadata.and_then(|feature| highest(feature.supported)),
+        )
     }
 
     /// Returns the highest version that both sides support, or `None` if there is none.

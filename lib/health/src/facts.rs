@@ -6,6 +6,7 @@ use std::sync::Arc;
 use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
+use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::throttle_keys::RATES;
 use kr_wire::ids::{NodeId, PartitionId};
 
@@ -68,14 +69,12 @@ pub struct Facts {
     pub topics: Vec<Topic>,
     /// Configs of topics.
     pub topic_configs: BTreeMap<String, Settings>,
-    /// True if the minimum ISR is limited to the number of replicas.
-    pub caps_min_isr: bool,
-    /// Last known state of the quorum; absent in ZooKeeper mode.
+    /// Kind and release of the cluster.
+    pub profile: ClusterProfile,
+    /// Last known state of the quorum; absent without KRaft.
     pub quorum: Option<QuorumStatus>,
     /// Reason why no controller answers. The quorum, the leaders and the ISRs are then old.
     pub silent_quorum: Option<String>,
-    /// True in ZooKeeper mode.
-    pub is_zookeeper: bool,
     /// Reassignments in progress; absent if unknown.
     pub under_way: Option<BTreeMap<TopicPartition, Reassignment>>,
     /// Eligible leader replicas of partitions without a leader.
@@ -192,7 +191,7 @@ impl Facts {
     /// Returns `min.insync.replicas` of a topic.
     pub fn min_isr(&self, topic: &Topic) -> Option<MinIsr> {
         let configured = i32::try_from(self.topic_number(&topic.name, "min.insync.replicas")?).ok()?;
-        Some(MinIsr { configured, is_capped: self.caps_min_isr })
+        Some(MinIsr::new(configured, self.profile))
     }
 
     /// Returns the replicas that a partition has after a reassignment in progress.
@@ -243,6 +242,12 @@ impl Facts {
             }
             None if self.brokers.is_empty() => BrokerState::Unknown,
             None => BrokerState::Missing,
+            // The screen keeps a broker that has left ZooKeeper in its list.
+            Some(broker)
+                if broker.is_fenced == Some(true) && self.profile.store == MetadataStore::ZooKeeper =>
+            {
+                BrokerState::Missing
+            }
             Some(broker) if broker.is_fenced == Some(true) => BrokerState::Fenced,
             Some(_) => self.unreachable.get(&id).cloned().map_or(BrokerState::Up, BrokerState::Silent),
         }

@@ -1,6 +1,6 @@
 //! Facts and rules of Apache Kafka that several parts of the program need, so that they cannot disagree.
 //!
-//! - Versions: [`release`] and [`features`].
+//! - Versions: [`release`], [`features`], and the [`profile`] of a connected cluster with its [`rules`].
 //! - Settings: [`configs`], [`properties`], [`listener`] and [`secret_keys`].
 //! - Security: [`acl`], [`sasl`], [`scram`], [`jaas`], [`principal_rules`] and [`quota`].
 //! - Names and patterns: [`topic_name`] and [`re2`].
@@ -16,10 +16,12 @@ pub mod finding;
 pub mod jaas;
 pub mod listener;
 pub mod principal_rules;
+pub mod profile;
 pub mod properties;
 pub mod quota;
 pub mod re2;
 pub mod release;
+pub mod rules;
 pub mod sasl;
 pub mod scram;
 pub mod secret_keys;

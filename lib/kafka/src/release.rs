@@ -32,6 +32,49 @@ impl fmt::Display for Release {
     }
 }
 
+/// Major and minor number of a release: 3.9.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ReleaseLine(pub u16, pub u16);
+
+impl fmt::Display for ReleaseLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.0, self.1)
+    }
+}
+
+/// Releases that a node can have: `3.9`, `3.0-3.2` or `4.4+`. Recordings of the screen store this text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReleaseRange {
+    /// Oldest release.
+    pub oldest: ReleaseLine,
+    /// Newest of the known releases.
+    pub newest: ReleaseLine,
+    /// True if it can also be a release that this program does not know.
+    pub may_be_later: bool,
+}
+
+impl ReleaseRange {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let line = |text: &str| {
+            let (major, minor) = text.split_once('.')?;
+            Some(ReleaseLine(major.parse().ok()?, minor.parse().ok()?))
+        };
+
+        let known = text.trim_end_matches('+');
+        let (oldest, newest) = known.split_once('-').unwrap_or((known, known));
+        Some(Self { oldest: line(oldest)?, newest: line(newest)?, may_be_later: text.ends_with('+') })
+    }
+}
+
+impl fmt::Display for ReleaseRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.oldest != self.newest {
+            write!(f, "{}-", self.oldest)?;
+        }
+        write!(f, "{}{}", self.newest, if self.may_be_later { "+" } else { "" })
+    }
+}
+
 /// Error for a malformed release.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a release such as 3.9.2")]

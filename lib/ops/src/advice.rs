@@ -131,6 +131,7 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
 mod tests {
     use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
     use kr_health::nodes::Setting;
+    use kr_kafka::profile::{ClusterProfile, MetadataStore};
     use kr_wire::ids::PartitionId;
 
     use super::*;
@@ -163,6 +164,7 @@ mod tests {
             topics: vec![Topic { name: "t".to_owned(), id: None, is_internal: false, partitions }],
             topic_configs: [("t".to_owned(), settings.into())].into(),
             under_way: Some(Default::default()),
+            profile: ClusterProfile::new(MetadataStore::KRaft, "3.6"),
             ..Facts::default()
         }
     }

@@ -1,12 +1,21 @@
 //! `kr broker list`: lists brokers with their number of leaders and replicas. Includes fenced brokers if the cluster
 //! reports them.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kr_client::Route;
 use kr_client::admin::ClusterNode;
 use kr_ops::cluster::load::{Load, loads};
 use kr_wire::ids::NodeId;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use crate::commands::prelude::*;
 use crate::warnings::warn_without_controller;
+
+/// Maximum time to wait for the release of a broker.
+const BROKER_WAIT: Duration = Duration::from_secs(2);
 
 /// Arguments of `kr broker list`.
 #[derive(Debug, Args)]
@@ -53,39 +62,68 @@ impl BrokerRow {
     }
 }
 
-impl Item for BrokerRow {
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "BrokerRow")]
+struct ListedBroker {
+    #[serde(flatten)]
+    broker: BrokerRow,
+    /// Kafka release, such as `3.9`, `3.0-3.2` or `4.4+`; null if it cannot be told, or the broker does not answer.
+    release: Option<String>,
+}
+
+impl Item for ListedBroker {
     const KIND: &'static str = "kr.broker.list/v1";
     const COLUMNS: Columns<Self> = &[
-        ("BROKER|ID", |row| Cell::number(row.id)),
-        ("ADDRESS", |row| Cell::text_or_dash(row.address.as_deref())),
-        ("RACK", |row| Cell::text_or_dash(row.rack.as_deref())),
-        ("STATE", |row| match (row.fenced, &row.address) {
+        ("BROKER|ID", |row| Cell::number(row.broker.id)),
+        ("ADDRESS", |row| Cell::text_or_dash(row.broker.address.as_deref())),
+        ("RACK", |row| Cell::text_or_dash(row.broker.rack.as_deref())),
+        ("STATE", |row| match (row.broker.fenced, &row.broker.address) {
             (_, None) => Cell::text("gone").styled(TextStyle::Bad),
             (Some(true), _) => Cell::text("fenced").styled(TextStyle::Bad),
             (Some(false), _) => Cell::text("active").styled(TextStyle::Good),
             (None, _) => Cell::text("-"),
         }),
-        ("LEADERS", |row| Cell::number(row.leaders)),
-        ("PREFERRED", |row| Cell::number(row.preferred_leaders)),
-        ("REPLICAS", |row| Cell::number(row.replicas)),
+        ("LEADERS", |row| Cell::number(row.broker.leaders)),
+        ("PREFERRED", |row| Cell::number(row.broker.preferred_leaders)),
+        ("REPLICAS", |row| Cell::number(row.broker.replicas)),
         ("OUT OF SYNC", |row| {
-            Cell::number(row.out_of_sync).styled_if(row.out_of_sync > 0, TextStyle::Warning)
+            Cell::number(row.broker.out_of_sync).styled_if(row.broker.out_of_sync > 0, TextStyle::Warning)
         }),
+        ("RELEASE", |row| Cell::text_or_dash(row.release.as_deref())),
     ];
     const IF_EMPTY: &str = "no brokers";
 }
 
-published!(BrokerRow, "broker list");
+published!(ListedBroker, "broker list");
 
 /// Runs `kr broker list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let mut rows = rows(&client).await?;
+    let (rows, mut releases, _) =
+        tokio::join!(rows(&client), releases(&client), warn_without_controller(&client, context));
+    let mut rows = rows?;
     if args.fenced {
         rows.retain(|row| row.fenced == Some(true) || row.address.is_none());
     }
-    warn_without_controller(&client, context).await;
-    context.show(&Report::of(rows))
+
+    let listed = |broker: BrokerRow| ListedBroker { release: releases.remove(&NodeId(broker.id)), broker };
+    context.show(&Report::of(rows.into_iter().map(listed).collect()))
+}
+
+/// Asks each broker, because they differ during a rolling upgrade.
+async fn releases(client: &Client) -> BTreeMap<NodeId, String> {
+    let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+    let asked = brokers.into_iter().map(|id| {
+        let client = client.clone();
+        async move {
+            let versions = timeout(client.patience(BROKER_WAIT), client.node_versions(Route::Broker(id)))
+                .await
+                .ok()?
+                .ok()?;
+            Some((id, versions.profile().release?.to_string()))
+        }
+    });
+    JoinSet::from_iter(asked).join_all().await.into_iter().flatten().collect()
 }
 
 async fn rows(client: &Client) -> Result<Vec<BrokerRow>, CliError> {

@@ -1,4 +1,4 @@
-//! `kr cluster info`: id, controller, brokers and features.
+//! `kr cluster info`: id, release, controller, brokers and features.
 
 use std::time::Duration;
 
@@ -22,6 +22,10 @@ struct Info {
     topics: usize,
     partitions: usize,
     features: Vec<ClusterFeatureRow>,
+    /// Kafka release of the broker that answered, such as `3.9`, `3.0-3.2` or `4.4+`; null if it cannot be told.
+    release: Option<String>,
+    /// `KRaft`, `ZooKeeper` or `not disclosed`.
+    metadata_store: &'static str,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -56,6 +60,8 @@ impl Item for Info {
             };
             page.fields([
                 ("Cluster ID", or_none(info.cluster_id.clone())),
+                ("Kafka release", info.release.clone().unwrap_or_else(|| "unknown".to_owned())),
+                ("Metadata", info.metadata_store.to_owned()),
                 ("Controller", or_none(info.controller.map(|id| id.to_string()))),
                 ("Brokers", brokers),
                 ("Topics", info.topics.to_string()),
@@ -108,6 +114,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     };
     let knows_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     let fenced = cluster.brokers.iter().filter(|broker| broker.is_fenced == Some(true)).count();
+    let profile = client.profile().await;
     let info = Info {
         cluster_id: cluster.cluster_id,
         controller: controller.map(|id| id.0),
@@ -116,6 +123,8 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
         topics: topics.len(),
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
         features: cluster.features.into_iter().map(ClusterFeatureRow::of).collect(),
+        release: profile.release.map(|range| range.to_string()),
+        metadata_store: profile.store.name(),
     };
     context.show(&Report { failures, ..Report::of(vec![info]) })
 }

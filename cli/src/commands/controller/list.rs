@@ -51,7 +51,7 @@ impl Item for ControllerRow {
         ("ALSO BROKER", |row| Cell::yes_or_no(row.broker)),
     ];
     const OPTIONAL_COLUMNS: &[&str] = &["DIRECTORY"];
-    const IF_EMPTY: &str = "no controllers: the cluster uses ZooKeeper, or does not report them";
+    const IF_EMPTY: &str = "no controllers: the cluster reports no KRaft quorum";
 }
 
 published!(ControllerRow, "controller list");

@@ -7,6 +7,7 @@ mod status;
 
 use kr_client::Route;
 use kr_client::admin::QuorumStatus;
+use kr_kafka::profile::MetadataStore;
 use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
@@ -62,9 +63,15 @@ async fn describe_quorum(client: &Client) -> Result<QuorumStatus, CliError> {
             quorum => quorum.map(Some),
         }
     };
-    lost_quorum::explaining(client, describe).await?.ok_or_else(|| {
-        CliError::failed("this cluster has no metadata quorum")
-            .hint("it stores its metadata in ZooKeeper, or is older than Kafka 2.7")
+    if let Some(quorum) = lost_quorum::explaining(client, describe).await? {
+        return Ok(quorum);
+    }
+
+    Err(if client.profile().await.store == MetadataStore::ZooKeeper {
+        CliError::failed("this cluster has no metadata quorum").hint("it stores its metadata in ZooKeeper")
+    } else {
+        CliError::failed("this cluster reports no metadata quorum")
+            .hint("hosted services and other implementations of Kafka manage their metadata themselves")
     })
 }
 

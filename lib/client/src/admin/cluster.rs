@@ -1,6 +1,7 @@
 //! Id, brokers and features of a cluster.
 
 use kafka_protocol::messages::DescribeClusterRequest;
+use kr_kafka::profile::ClusterProfile;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 
@@ -91,6 +92,11 @@ impl Client {
             Some(versions) => Ok(versions),
             None => connection.handshake(self.options().request_timeout).await.cloned(),
         }
+    }
+
+    /// Returns the kind and the release of the cluster, which an open connection already knows. Without one, they are unknown.
+    pub async fn profile(&self) -> ClusterProfile {
+        self.node_versions(Route::Any).await.map(|versions| versions.profile()).unwrap_or_default()
     }
 
     /// Like [`Client::node_versions`], but always sends a new request, without retries. Needed for

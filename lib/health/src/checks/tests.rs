@@ -212,7 +212,7 @@ pub(crate) const CASES: &[Case] = &[
     ("Q06", |f| f.now_ms -= 60_000),
     ("Q07", |f| {
         f.quorum = None;
-        f.is_zookeeper = true;
+        f.profile.store = kr_kafka::profile::MetadataStore::ZooKeeper;
     }),
     ("A01", |f| moving(f, 2)),
     ("A02", |f| {

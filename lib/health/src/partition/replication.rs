@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::profile::ClusterProfile;
+use kr_kafka::rules::Rule;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use kr_client::admin::{Reassignment, TopicPartition};
@@ -21,6 +23,11 @@ pub struct MinIsr {
 }
 
 impl MinIsr {
+    /// Returns a configured value as a cluster applies it.
+    pub fn new(configured: i32, profile: ClusterProfile) -> Self {
+        Self { configured, is_capped: profile.follows(Rule::CapsMinIsr) }
+    }
+
     /// Returns the minimum that brokers apply to a partition with this number of replicas.
     pub fn of(self, replicas: usize) -> i32 {
         let most = i32::try_from(replicas).unwrap_or(i32::MAX);

@@ -5,6 +5,7 @@ use crate::target::Target;
 use crate::{FaultTolerance, ReplicaProgress, ReplicaState};
 use kr_client::admin::{QuorumReplica, QuorumStatus};
 use kr_kafka::finding::Severity;
+use kr_kafka::profile::MetadataStore;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -120,7 +121,7 @@ pub const CHECKS: &[Check] = &[
         rule: Rule {
             needs: &[],
             judge: |facts| {
-                if facts.is_zookeeper {
+                if facts.profile.store == MetadataStore::ZooKeeper {
                     vec![Symptom::about(Target::Cluster, "no metadata quorum")]
                 } else {
                     Vec::new()

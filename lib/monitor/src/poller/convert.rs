@@ -227,56 +227,9 @@ pub fn directory(directory: LogDir) -> Directory {
     }
 }
 
-/// Returns the Kafka release according to the newest API version that a broker supports and the metadata version.
-pub fn release(range: impl Fn(i16) -> Option<(i16, i16)>, metadata_version: Option<i16>) -> Option<Arc<str>> {
-    let serves = |key, version| range(key).is_some_and(|(_, last)| last >= version);
-    let by_level = metadata_version.and_then(|level| {
-        let known = kr_kafka::features::releases().filter(|(_, needed)| *needed <= level);
-        known.max_by_key(|(_, needed)| *needed).map(|(name, _)| name)
-    });
-    // The first API version of each release: 4.4 ApiVersions v5, 4.1 Fetch v18, 4.0 DescribeCluster v2, 3.9
-    // AddRaftVoter, 3.8 DescribeTopicPartitions, 3.7 DescribeCluster v1, 3.0 Fetch v13 and so on.
-    let by_api = [
-        ("4.4", 18, 5),
-        ("4.1", 1, 18),
-        ("4.0", 60, 2),
-        ("3.9", 80, 0),
-        ("3.8", 75, 0),
-        ("3.7", 60, 1),
-        ("3.5", 1, 15),
-        ("3.1", 1, 13),
-        ("3.0", 65, 0),
-        ("2.8", 60, 0),
-        ("2.7", 1, 12),
-        ("2.4", 45, 0),
-    ]
-    .into_iter()
-    .find(|(_, key, version)| serves(*key, *version))
-    .map(|(name, _, _)| name);
-    let number = |name: &&str| {
-        let (major, minor) = name.split_once('.')?;
-        Some((major.parse::<u8>().ok()?, minor.parse::<u8>().ok()?))
-    };
-    by_api.into_iter().chain(by_level).max_by_key(number).map(Arc::from)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn release_follows_from_the_newest_api_or_metadata_version() {
-        let of = |apis: &[(i16, i16)], level| {
-            let last = |key| apis.iter().find(|(known, _)| *known == key).map(|(_, last)| (0, *last));
-            release(last, level).map(|name| name.to_string())
-        };
-        let of_4_1 = [(1, 18), (18, 4), (60, 2)];
-        assert_eq!(of(&of_4_1, Some(27)).as_deref(), Some("4.1"));
-        assert_eq!(of(&of_4_1, Some(30)).as_deref(), Some("4.3"));
-        assert_eq!(of(&of_4_1, Some(8)).as_deref(), Some("4.1"), "the metadata version was not upgraded");
-        assert_eq!(of(&[(1, 18), (18, 5)], None).as_deref(), Some("4.4"));
-        assert_eq!(of(&[], None), None);
-    }
 
     #[test]
     fn failed_login_is_not_a_missing_right() {

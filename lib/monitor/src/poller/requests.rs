@@ -9,6 +9,7 @@ use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::{Address, Client, Error, Route, Topics};
 use kr_collect::probe_broker;
 use kr_health::nodes::Process;
+use kr_kafka::profile::MetadataStore;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::MetadataResponse;
@@ -29,11 +30,8 @@ const ENDS_WAIT: Duration = Duration::from_millis(1500);
 /// Maximum number of earlier epochs that are requested for a partition.
 const EPOCH_STEPS: usize = 64;
 
-/// API key of DescribeQuorum.
-const DESCRIBE_QUORUM: i16 = 55;
-
 /// Shown if the brokers do not support DescribeQuorum, as in ZooKeeper mode.
-const NO_QUORUM: &str = "the cluster stores its metadata in ZooKeeper: there is no quorum";
+const NO_QUORUM: &str = "the cluster reports no KRaft quorum";
 
 /// Brokers that responded recently, best first.
 pub type HealthyBrokers = Arc<[NodeId]>;
@@ -77,7 +75,7 @@ pub async fn pulse(client: &Client, id: NodeId) -> BrokerPulse {
 pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error> {
     let versions = client.node_versions(Route::Any).await?;
     let info = client.describe_cluster().await?;
-    let has_quorum = versions.range(DESCRIBE_QUORUM).is_some();
+    let profile = versions.profile();
     let metadata_version = versions
         .features
         .iter()
@@ -98,11 +96,17 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         brokers.extend(fenced);
         brokers.sort_by_key(|broker| broker.id);
     }
-    let zookeeper_controller = if has_quorum { None } else { info.controller };
+
+    let mode = match profile.store {
+        MetadataStore::KRaft => Some(Mode::KRaft),
+        MetadataStore::ZooKeeper => Some(Mode::ZooKeeper),
+        MetadataStore::Undisclosed => None,
+    };
+    let zookeeper_controller = if mode == Some(Mode::ZooKeeper) { info.controller } else { None };
     Ok(Cluster {
         id: info.cluster_id.as_deref().map(Arc::from),
-        mode: Some(if has_quorum { Mode::KRaft } else { Mode::ZooKeeper }),
-        release: convert::release(|key| versions.range(key), metadata_version),
+        mode,
+        release: profile.release.map(|range| range.to_string().into()),
         metadata_version,
         zookeeper_controller,
         brokers,

@@ -23,6 +23,7 @@ use std::time::Duration;
 use kr_client::admin::{LogRange, TopicPartition};
 use kr_health::nodes::{NodeFacts, Process};
 use kr_health::{BlockingTransaction, GroupSummary, StuckRebalance};
+use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_with::de::DeserializeAsWrap;
@@ -172,6 +173,18 @@ pub struct Cluster {
     pub zookeeper_controller: Option<NodeId>,
     /// Brokers, including fenced ones if the cluster reports them.
     pub brokers: Vec<Broker>,
+}
+
+impl Cluster {
+    /// Returns the kind and the release, from the fields that recordings store.
+    pub fn profile(&self) -> ClusterProfile {
+        let store = match self.mode {
+            Some(Mode::KRaft) => MetadataStore::KRaft,
+            Some(Mode::ZooKeeper) => MetadataStore::ZooKeeper,
+            None => MetadataStore::Undisclosed,
+        };
+        ClusterProfile::new(store, self.release.as_deref().unwrap_or_default())
+    }
 }
 
 /// Registration of a broker.

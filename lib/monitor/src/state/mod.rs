@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
+use kr_kafka::rules::Rule;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
@@ -263,9 +264,9 @@ impl ClusterState {
     fn observe_cluster(&mut self, mut seen: ObservedValue<Cluster>) {
         seen.value.brokers.sort_by_key(|broker| broker.id);
         self.failures.retain(|_, failure| !failure.is_total);
-        let was_capped = self.caps_min_isr();
+        let was_capped = self.profile().follows(Rule::CapsMinIsr);
         self.cluster = Some(seen);
-        if was_capped != self.caps_min_isr() {
+        if was_capped != self.profile().follows(Rule::CapsMinIsr) {
             // The rule for the minimum ISR depends on the release, so all topics must be counted again.
             (self.summaries, self.partition_columns, self.loads) = Default::default();
             self.is_counted = false;

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_kafka::profile::ClusterProfile;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::ClusterState;
@@ -106,17 +107,12 @@ impl ClusterState {
 
     fn configured_min_isr(&self, topic: &TopicColumns) -> Option<MinIsr> {
         let configured = self.configs.get(&topic.name)?.value.min_isr.as_ref().ok().copied()?;
-        Some(MinIsr { configured, is_capped: self.caps_min_isr() })
+        Some(MinIsr::new(configured, self.profile()))
     }
 
-    /// Returns true if brokers limit the minimum to the number of replicas, as Kafka does since 3.7 (KAFKA-15583).
-    pub(super) fn caps_min_isr(&self) -> bool {
-        let release = self.cluster.as_ref().and_then(|seen| seen.value.release.as_deref());
-        let number = |release: &str| {
-            let (major, minor) = release.split_once('.')?;
-            Some((major.parse::<u32>().ok()?, minor.parse::<u32>().ok()?))
-        };
-        release.and_then(number).is_none_or(|release| release >= (3, 7))
+    /// Returns the kind and the release of the cluster.
+    pub fn profile(&self) -> ClusterProfile {
+        self.cluster.as_ref().map(|seen| seen.value.profile()).unwrap_or_default()
     }
 
     /// Counts a topic again if its criteria changed.

@@ -108,7 +108,7 @@ impl Reading {
         };
         self.facts.topics = tokio::try_join!(nodes, client.list_topics())?.1;
         self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
-        self.facts.caps_min_isr = client.node_versions(Route::Any).await?.caps_min_isr();
+        self.facts.profile = client.node_versions(Route::Any).await?.profile();
         if let Some(outdated) = unconfirmed::outdated(client).filter(|_| self.facts.silent_quorum.is_none()) {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
@@ -145,7 +145,7 @@ impl Reading {
         self.facts.now_ms = now.as_millisecond();
         match quorum {
             Ok(Ok(quorum)) => self.facts.quorum = Some(quorum),
-            Ok(Err(Error::Unsupported { .. })) => self.facts.is_zookeeper = true,
+            Ok(Err(Error::Unsupported { .. })) => {}
             Ok(Err(error)) if error.class() == ErrorClass::Denied => {
                 self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
             }

@@ -35,7 +35,7 @@ use crate::error::OpsError;
 use crate::partition::observe;
 use crate::reassign::throttle;
 use crate::topic::lookup::existing_topics;
-use crate::topic::measure::{self, Ends, caps_min_isr};
+use crate::topic::measure::{self, Ends};
 use crate::topic::usage::known_readers;
 
 /// Maximum time to wait for data that only adds warnings.
@@ -166,7 +166,7 @@ pub(super) async fn partitions(
         topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
     topics.sort_by(|one, other| one.name.cmp(&other.name));
-    let (reassignments, caps_min_isr) = tokio::join!(client.reassignments_of(&topics), caps_min_isr(client));
+    let (reassignments, profile) = tokio::join!(client.reassignments_of(&topics), client.profile());
     let view = client.view();
     let brokers = view.brokers().map(|it| ClusterNode {
         id: it.id,
@@ -179,7 +179,7 @@ pub(super) async fn partitions(
         brokers: brokers.collect(),
         topics,
         topic_configs,
-        caps_min_isr,
+        profile,
         // Without the list, the new replicas of a moving partition count as failed ones.
         under_way: Some(reassignments.under_way),
         ..Facts::default()

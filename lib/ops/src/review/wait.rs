@@ -54,7 +54,7 @@ fn awaited(change: &Change, facts: &Facts) -> Vec<TopicPartition> {
             for (change, configured) in
                 changes.iter().filter_map(|change| Some((change, raised_min_isr(change)?)))
             {
-                let min_isr = MinIsr { configured, is_capped: facts.caps_min_isr };
+                let min_isr = MinIsr::new(configured, facts.profile);
                 let all = predict::topics_of(change, facts).into_iter().flat_map(|name| partitions(&name));
                 awaited.extend(all.filter(|name| needs_copy(facts, name, min_isr)));
             }

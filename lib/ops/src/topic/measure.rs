@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::sync::Arc;
 
+use kr_client::Client;
 use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::{Client, Route};
 use kr_collect::config_values;
 use kr_health::MinIsr;
 use kr_wire::fetch::IsolationLevel;
@@ -154,16 +154,11 @@ pub async fn min_isr_by_name<'a>(
     names: impl Iterator<Item = &'a str>,
 ) -> BTreeMap<String, MinIsr> {
     let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
-    let is_capped = caps_min_isr(client).await;
+    let profile = client.profile().await;
     let known = |(name, values): (String, BTreeMap<String, String>)| {
-        Some((name, MinIsr { configured: values.get(MIN_ISR[0])?.parse().ok()?, is_capped }))
+        Some((name, MinIsr::new(values.get(MIN_ISR[0])?.parse().ok()?, profile)))
     };
     config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect()
-}
-
-/// Returns true if the brokers never require more in-sync replicas than a partition has.
-pub async fn caps_min_isr(client: &Client) -> bool {
-    client.node_versions(Route::Any).await.is_ok_and(|versions| versions.caps_min_isr())
 }
 
 /// Returns the effective value of a numeric config on one of the brokers, if it can be read.

@@ -129,7 +129,7 @@ impl ClusterState {
             nodes: self.node_facts(),
             topic_configs: topics.iter().filter_map(min_isr).collect(),
             topics,
-            caps_min_isr: self.caps_min_isr(),
+            profile: self.profile(),
             quorum: self.known_quorum().map(Quorum::status),
             silent_quorum: self.silent_quorum(),
             under_way: self.moving.as_ref().is_some_and(|seen| seen.value.is_ok()).then(|| moving.collect()),

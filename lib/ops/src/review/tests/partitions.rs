@@ -7,6 +7,7 @@ use kr_client::admin::{
 use kr_client::undo::QuotaBefore;
 use kr_health::nodes::Settings;
 use kr_health::partition::ReplicaRow;
+use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::{of, refusal, warnings};
@@ -39,7 +40,6 @@ fn cluster(replicas: &[i32], isr: &[i32], min_isr: i32) -> State {
     };
     state.facts.brokers =
         (1..=4).filter(|id| isr.contains(id) || !replicas.contains(id)).map(broker).collect();
-    state.facts.caps_min_isr = true;
     let topic = new_topic("t", &[replicas], &[(MIN_ISR, &min_isr.to_string())]);
     predict::create_topic(&mut state.facts, &topic, &Settings::new());
     state.facts.topic_configs.values_mut().flatten().for_each(|(_, setting)| setting.is_own = false);
@@ -180,7 +180,7 @@ fn partition_that_rejected_writes_before_is_not_reported() {
 #[test]
 fn old_brokers_reject_writes_with_fewer_replicas_than_the_minimum() {
     let mut state = cluster(&[1], &[1], 1);
-    state.facts.caps_min_isr = false;
+    state.facts.profile = ClusterProfile::new(MetadataStore::KRaft, "3.6");
     let review = of(&state, [config(MIN_ISR, "1", "2")]);
     assert_eq!(review.risk, Risk::Lossy);
     assert!(warnings(&review)[1].contains("min.insync.replicas exceeds the number of replicas"));
