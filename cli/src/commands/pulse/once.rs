@@ -6,13 +6,16 @@ use std::time::Duration;
 
 use kr_collect::NodeRequest;
 use kr_health::Expectations;
+use kr_kafka::rules::Rule;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::hedge::Hedge;
 use kr_monitor::poller::{self, PollOptions, PollerCommand, diagnosis, requests};
 use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::{Broker, Observation, ObservedValue, Search, Source, TopicList, UnknownReason};
+use kr_monitor::snapshot::{
+    Broker, MIN_ISR, Observation, ObservedValue, Search, Source, TopicList, UnknownReason,
+};
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
@@ -58,8 +61,25 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
             replace_if_outdated(&client, &mut cluster).await?;
         }
     }
+    add_minimums(&client, &mut cluster).await?;
     search(&client, &mut cluster, groups).await;
     Ok(cluster)
+}
+
+/// Reads the minimums that the polls have not reached yet, if even a full ISR can be too small.
+async fn add_minimums(client: &Client, cluster: &mut ClusterState) -> Result<(), CliError> {
+    if cluster.profile().follows(Rule::CapsMinIsr) {
+        return Ok(());
+    }
+
+    let names = cluster.topics.iter().map(|topic| &topic.columns.name);
+    let missing: Vec<_> = names.filter(|name| !cluster.configs.contains_key(*name)).cloned().collect();
+    if !missing.is_empty() {
+        let configs = requests::configs(client, &missing, Some(&[MIN_ISR])).await?;
+        cluster.observe(Observation::Configs(ObservedValue::new(configs, cluster.now, Source::Configs)));
+        cluster.settle();
+    }
+    Ok(())
 }
 
 fn in_service(brokers: &[Broker]) -> Vec<NodeId> {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kr_client::Error;
+use kr_kafka::rules::Rule;
 use kr_wire::ids::NodeId;
 
 use super::exact::combine;
@@ -103,6 +104,7 @@ impl Poller {
                 if let Some(rest) = self.from_log.as_ref().filter(|_| self.is_exact) {
                     combine(&mut seen.value, rest);
                 }
+                self.configs.needs_all = !seen.value.profile().follows(Rule::CapsMinIsr);
                 self.cluster = Some(seen.value.clone());
             }
             Observation::Pulses(seen) => {

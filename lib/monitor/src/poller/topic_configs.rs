@@ -2,7 +2,7 @@
 //! valid, and which changes from the metadata log brokers have not applied yet. Pure.
 //!
 //! The minimum is needed for all topics with missing in-sync replicas, even if they are not displayed, because it
-//! determines whether writes are rejected. Other topics are not asked.
+//! determines whether writes are rejected. Other topics are asked only before Kafka 3.7, where a full ISR can be too small.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,6 +17,9 @@ use crate::snapshot::{MIN_ISR, TopicChange, TopicColumns, TopicConfig};
 const BATCH: usize = 200;
 /// Time for which a response is reused while no changes are reported.
 const POLLED: Duration = Duration::from_secs(10);
+
+/// The same for a healthy topic, if one request cannot cover all.
+const POLLED_AMONG_MANY: Duration = Duration::from_secs(60);
 /// Time for which a response is reused if the metadata log reports changes.
 const FOLLOWED: Duration = Duration::from_secs(24 * 3_600);
 /// Time within which all brokers apply a changed default.
@@ -30,6 +33,10 @@ type Overrides = BTreeMap<Arc<str>, Option<Arc<str>>>;
 pub struct TopicConfigs {
     /// Topics with a partition that lacks in-sync replicas.
     ill: BTreeSet<Arc<str>>,
+    /// All topics.
+    all: BTreeSet<Arc<str>>,
+    /// True if even a full ISR can be below the minimum.
+    pub needs_all: bool,
     /// Topics with a known minimum or a reason why it is unknown, and the time until which that is valid.
     known: BTreeMap<Arc<str>, Mono>,
     /// Responses with all configs. Responses with only the minimum are completed from them.
@@ -63,6 +70,12 @@ impl TopicConfigs {
                 Some(topic) if is_problem(topic) => _ = self.ill.insert(Arc::clone(name)),
                 _ => _ = self.ill.remove(name),
             }
+            if turn.now.is_some() {
+                self.all.insert(Arc::clone(name));
+            } else {
+                self.all.remove(name);
+            }
+
             let id = |topic: &Option<Arc<TopicColumns>>| topic.as_ref().map(|topic| topic.id);
             // A new topic of the same name has different configs.
             if turn.before.is_some() && id(&turn.before) != id(&turn.now) {
@@ -112,6 +125,7 @@ impl TopicConfigs {
                 DEFAULT_CHANGE_DELAY
             }
             true => FOLLOWED,
+            false if self.all.len() > BATCH && !self.ill.contains(&answer.topic) => POLLED_AMONG_MANY,
             false => POLLED,
         };
         self.known.insert(Arc::clone(&answer.topic), now + span);
@@ -157,7 +171,14 @@ impl TopicConfigs {
     /// Returns the topics whose minimum should be requested next.
     pub fn wanted(&self, now: Mono) -> Vec<Arc<str>> {
         let is_known = |topic: &&Arc<str>| self.known.get(*topic).is_some_and(|until| now < *until);
-        self.ill.iter().filter(|topic| !is_known(topic)).take(BATCH).cloned().collect()
+        let healthy = self.needs_all.then(|| self.all.difference(&self.ill));
+        self.ill
+            .iter()
+            .chain(healthy.into_iter().flatten())
+            .filter(|topic| !is_known(topic))
+            .take(BATCH)
+            .cloned()
+            .collect()
     }
 }
 

@@ -7,6 +7,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigTarget, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::{MinIsr, Replication};
+use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 
@@ -41,7 +42,15 @@ impl HealthFacts {
     /// Requests the data that is needed for the partitions of topics.
     pub async fn look_up(client: &Client, topics: &[&Topic], with_min_isr: bool) -> Self {
         let needs_min_isr = with_min_isr && !topics.is_empty();
-        let min_isr = if needs_min_isr { measure::min_isr(client, topics).await } else { BTreeMap::new() };
+        let min_isr = if needs_min_isr {
+            measure::min_isr(client, topics).await
+        } else if client.profile().await.follows(Rule::CapsMinIsr) {
+            BTreeMap::new()
+        } else {
+            // Here a topic can reject writes although all its replicas are in sync.
+            client.without_gaps(measure::min_isr(client, topics)).await
+        };
+
         let is_unknown = |topic: &&&Topic| needs_min_isr && !min_isr.contains_key(&topic.name);
         let unknown: Vec<&str> = topics.iter().filter(is_unknown).map(|topic| topic.name.as_str()).collect();
         let unjudged = unknown_min_isr(client, &unknown).await;
