@@ -84,7 +84,10 @@ impl JudgedPartition<'_> {
             effects.under_min_isr += usize::from(replication.is_under_min(self.min_isr) == Some(true));
             effects.under_replicated += usize::from(replication.is_under_replicated());
         }
-        effects.stalled_reassignments += usize::from(replication.adding.iter().any(|id| nodes.contains(id)));
+        let moving = facts.under_way.as_ref().and_then(|all| all.get(&self.name));
+        let awaited = moving.map(|moving| moving.awaited(facts.profile)).unwrap_or_default();
+        effects.stalled_reassignments +=
+            usize::from(awaited.iter().any(|id| nodes.contains(id) && !replication.isr.contains(id)));
 
         if effects.stops_writes() {
             cause.severity = Severity::Error;

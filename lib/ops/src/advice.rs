@@ -70,7 +70,10 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
         Remedy::CancelStalledMoves => {
             let mut stalled = facts.under_way.clone()?;
             stalled.retain(|_, moving| {
-                moving.adding.iter().any(|id| facts.in_service().all(|broker| broker.id != *id))
+                moving
+                    .awaited(facts.profile)
+                    .iter()
+                    .any(|id| facts.in_service().all(|broker| broker.id != *id))
             });
             vec![Change::CancelMoves(stalled)]
         }

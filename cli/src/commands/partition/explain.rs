@@ -216,6 +216,7 @@ fn row(
             .and_then(|topic| cluster.min_isr(topic)),
         eligible: cluster.eligible.get(topic_partition).cloned(),
         adding: moving.map(|moving| moving.adding.clone()).unwrap_or_default(),
+        awaited: moving.map(|moving| moving.awaited(cluster.profile)).unwrap_or_default(),
         causes: causes_of(&subject, cluster, causes).into_iter().map(Arc::new).collect(),
         is_adding_unknown: cluster.unknown.contains(&Data::Reassignments),
         transactions: cluster

@@ -22,7 +22,7 @@ pub struct CancelArgs {
     /// Cancel all running reassignments
     #[arg(long)]
     all: bool,
-    /// Cancel those that add a replica on a broker that is down
+    /// Cancel those that wait for a broker that is down
     #[arg(long)]
     stalled: bool,
     #[command(flatten)]
@@ -61,8 +61,9 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         under_way.retain(|name, _| chosen.contains_key(name));
     }
     if args.stalled {
+        let profile = client.profile().await;
         let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
-        under_way.retain(|_, moving| moving.adding.iter().any(|id| !live.contains(id)));
+        under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
     }
     let row = |(name, moving): (&TopicPartition, &Reassignment)| CancelledMoveRow {
         topic: name.topic.to_string(),

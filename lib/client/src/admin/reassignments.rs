@@ -9,6 +9,8 @@ use kafka_protocol::messages::list_partition_reassignments_request::ListPartitio
 use kafka_protocol::messages::{
     AlterPartitionReassignmentsRequest, BrokerId, ListPartitionReassignmentsRequest,
 };
+use kr_kafka::profile::ClusterProfile;
+use kr_kafka::rules::Rule;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
@@ -40,6 +42,16 @@ impl Reassignment {
     /// Returns the replicas before the reassignment, which are restored if it is cancelled.
     pub fn origin(&self) -> Vec<NodeId> {
         self.replicas.iter().copied().filter(|node| !self.adding.contains(node)).collect()
+    }
+
+    /// Returns the replicas that must be in sync before the reassignment ends.
+    pub fn awaited(&self, profile: ClusterProfile) -> Vec<NodeId> {
+        let shrinks = self.adding.len() < self.removing.len();
+        let rule = if shrinks { Rule::ShrinkAwaitsAllReplicas } else { Rule::MoveAwaitsAllReplicas };
+        let awaits_all = profile.follows(rule);
+
+        let kept = self.target().into_iter().filter(|id| awaits_all && !self.adding.contains(id));
+        self.adding.iter().copied().chain(kept).collect()
     }
 
     /// Returns true if this reassignment must be cancelled before one to these replicas starts.

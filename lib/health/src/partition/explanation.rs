@@ -130,6 +130,8 @@ pub struct PartitionEvidence {
     pub eligible: Option<Vec<NodeId>>,
     /// Replicas that a reassignment is adding.
     pub adding: Vec<NodeId>,
+    /// Replicas that it waits for.
+    pub awaited: Vec<NodeId>,
     /// Causes in the cluster that concern the partition.
     pub causes: Vec<Arc<Cause>>,
     /// Transactions that hang or may hang in the partition.
@@ -265,8 +267,8 @@ impl PartitionEvidence {
                 add(Confidence::Certain, Some(id), finding);
             }
         }
-        if !self.adding.is_empty() {
-            lines.push(Evidence::of(&PartitionFinding::of_reassignment(&self.adding, |id| {
+        if !self.awaited.is_empty() {
+            lines.push(Evidence::of(&PartitionFinding::of_reassignment(&self.awaited, |id| {
                 self.replica(id).broker
             })));
         }

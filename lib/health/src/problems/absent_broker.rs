@@ -145,7 +145,7 @@ pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
         cause.next.push(format!("if it will not return, see what is left: `kr partition explain {name}`"));
     } else if cause.effects.stalled_reassignments > 0 {
         cause.proposal = Some(Proposal {
-            purpose: "if it will not return, cancel the moves onto it",
+            purpose: "if it will not return, cancel the moves that wait for it",
             remedy: Remedy::CancelStalledMoves,
             otherwise: Some("see the moves that wait for it: `kr reassign status`"),
         });

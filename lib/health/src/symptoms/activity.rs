@@ -53,8 +53,10 @@ pub const CHECKS: &[Check] = &[
                 let alive: BTreeSet<_> = facts.in_service().map(|broker| broker.id).collect();
                 let moving = facts.under_way.iter().flatten();
                 let waits = moving.filter_map(|(name, moving)| {
-                    let missing = moving.adding.iter().find(|node| !alive.contains(node))?;
-                    Some(Symptom::about(Target::Partition(name.clone()), format!("adds broker {missing}")))
+                    let missing =
+                        moving.awaited(facts.profile).into_iter().find(|node| !alive.contains(node))?;
+                    let verb = if moving.adding.contains(&missing) { "adds" } else { "keeps" };
+                    Some(Symptom::about(Target::Partition(name.clone()), format!("{verb} broker {missing}")))
                 });
                 waits.collect()
             },

@@ -29,7 +29,8 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
 
     let mut found = Vec::new();
     if let Some(moving) = cluster.reassignment(topic_partition) {
-        found.push(PartitionFinding::of_reassignment(&moving.adding, |id| broker_state(cluster, id)));
+        let awaited = moving.with_replicas(partition.replicas).awaited(cluster.profile());
+        found.push(PartitionFinding::of_reassignment(&awaited, |id| broker_state(cluster, id)));
     }
     found.extend(findings(cluster, topic_partition));
     if health == Health::NotPreferred {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::Client;
 use kr_client::admin::{LogDirReplica, Reassignment, TopicPartition};
+use kr_client::{Client, Error};
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, PartitionId};
@@ -27,7 +27,7 @@ pub struct MoveProgress {
     pub bytes_done: Option<u64>,
     /// Expected size of the new replicas in bytes, based on the largest current replica.
     pub bytes_total: Option<u64>,
-    /// New replicas whose brokers do not respond. They delay the reassignment.
+    /// Replicas that the reassignment waits for, and whose brokers do not respond.
     pub unreachable: Vec<i32>,
 }
 
@@ -56,7 +56,7 @@ pub fn slowest(rows: &[MoveProgress]) -> Option<String> {
     let name = row.topic_partition();
     Some(match (row.bytes_total, row.bytes_left()) {
         (None, _) => format!("{name} is copying; no broker reports its size"),
-        (Some(_), 0) => format!("{name} is copied and about to join the ISR"),
+        (Some(_), 0) => format!("{name} is copied, and waits until its replicas are in sync"),
         (Some(_), left) => format!("the slowest is {name}, {} left", human_bytes(left)),
     })
 }
@@ -71,6 +71,9 @@ pub async fn progress(
     brokers.dedup();
     let mut topics: Vec<String> = under_way.keys().map(|name| name.topic.to_string()).collect();
     topics.dedup();
+
+    let profile = client.profile().await;
+    let mut silent = Vec::new();
     let mut failures = Vec::new();
     let mut sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica> = BTreeMap::new();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
@@ -83,11 +86,17 @@ pub async fn progress(
                         .filter(|replica| !replica.is_future)
                         .map(|replica| ((broker, replica.partition.clone()), replica)),
                 ),
-                Err(error) => failures.push(Failure::of(format!("broker {broker}"), &error)),
+                Err(Error::Unsupported { .. }) => {}
+                Err(error) => {
+                    if error.required_right().is_none() {
+                        silent.push(broker);
+                    }
+                    failures.push(Failure::of(format!("broker {broker}"), &error));
+                }
             }
         }
     }
-    let silent: Vec<&str> = failures.iter().map(|failure| failure.target.as_str()).collect();
+
     let row = |(name, moving): (&TopicPartition, &Reassignment)| {
         let bytes = |node: &NodeId| {
             let replica = sizes.get(&(*node, name.clone()))?;
@@ -95,7 +104,7 @@ pub async fn progress(
         };
         let largest = moving.replicas.iter().filter_map(bytes).max();
         let count = u64::try_from(moving.adding.len()).unwrap_or(u64::MAX);
-        let is_silent = |node: &&NodeId| silent.contains(&format!("broker {node}").as_str());
+        let is_silent = |node: &&NodeId| silent.contains(node);
         MoveProgress {
             topic: name.topic.to_string(),
             partition: name.partition.0,
@@ -104,7 +113,7 @@ pub async fn progress(
             removing: ids(&moving.removing),
             bytes_done: largest.map(|_| moving.adding.iter().filter_map(bytes).sum()),
             bytes_total: largest.map(|bytes| bytes.saturating_mul(count)),
-            unreachable: moving.adding.iter().filter(is_silent).map(|node| node.0).collect(),
+            unreachable: moving.awaited(profile).iter().filter(is_silent).map(|node| node.0).collect(),
         }
     };
     (under_way.iter().map(row).collect(), failures)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::safety::Operation;
+use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
@@ -62,6 +63,12 @@ fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
     if let Some(reason) = moves().find_map(|change| change.cordon(|id| state.cordoned.contains(&id))) {
         review.refuse(reason, &[CORDON_HINT]);
     }
+    if state.facts.profile.follows(Rule::RejectsMoveToDeadBroker)
+        && let Some(reason) = moves().find_map(|change| onto_dead_broker(change, state))
+    {
+        review.refuse(reason, &["start that broker, or choose another one"]);
+    }
+
     let loses_isr = |Move { partition: name, to, .. }: &&Move| {
         let both = predict::reassignment(&state.facts, name).zip(predict::partition(&state.facts, name));
         both.is_some_and(|(moving, at)| {
@@ -74,6 +81,14 @@ fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
             &["wait until one of them is; see `kr reassign status`"],
         );
     }
+}
+
+fn onto_dead_broker(change: &Move, state: &State) -> Option<String> {
+    let name = &change.partition;
+    let origin =
+        predict::reassignment(&state.facts, name).map_or_else(|| change.from.clone(), Reassignment::origin);
+    let id = change.to.iter().find(|id| !origin.contains(id) && !predict::is_live(&state.facts, **id))?;
+    Some(format!("with ZooKeeper, Kafka rejects a new replica of {name} on broker {id}, which is down"))
 }
 
 /// Reports the partitions that have changed since their plan was written. Kafka's own plans do not tell.

@@ -1,7 +1,7 @@
 //! Applies changes to facts as Kafka's controller does. Pure.
 //!
-//! The rules are those of Kafka 4.4 (`PartitionChangeBuilder`, `PartitionReassignmentReplicas`). The interop suite
-//! `prediction` compares them with it.
+//! The rules are those of `PartitionChangeBuilder` and `PartitionReassignmentReplicas`, with the differences in
+//! [`kr_kafka::rules`]. The interop suite `prediction` compares them with several releases.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,8 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_health::Facts;
 use kr_health::nodes::{Setting, Settings};
 use kr_kafka::configs::normal_form;
+use kr_kafka::profile::{ClusterProfile, MetadataStore};
+use kr_kafka::rules::Rule;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::state::MIN_ISR;
@@ -44,11 +46,16 @@ fn without(all: &[NodeId], others: &[NodeId]) -> Vec<NodeId> {
 pub struct Placement {
     pub partition: Partition,
     pub moving: Option<Reassignment>,
+    profile: ClusterProfile,
 }
 
 impl Placement {
     pub fn of(facts: &Facts, name: &TopicPartition) -> Option<Self> {
-        Some(Self { partition: partition(facts, name)?.clone(), moving: reassignment(facts, name).cloned() })
+        Some(Self {
+            partition: partition(facts, name)?.clone(),
+            moving: reassignment(facts, name).cloned(),
+            profile: facts.profile,
+        })
     }
 
     /// Starts a reassignment, or replaces the one in progress. Like the sender, it cancels that one first if it must.
@@ -56,11 +63,22 @@ impl Placement {
         if self.moving.as_ref().is_some_and(|moving| moving.obstructs(target)) {
             self.cancel();
         }
+        if self.profile.follows(Rule::ReplacesMoveFromOrigin)
+            && let Some(earlier) = self.moving.take()
+        {
+            // Its new replicas stay in sync if they are still wanted.
+            let unwanted = without(&earlier.adding, target);
+            self.keep(without(&earlier.replicas, &unwanted));
+            self.partition.replicas = earlier.origin();
+        }
+
         let partition = &mut self.partition;
         let (mut adding, mut removing) =
             (without(target, &partition.replicas), without(&partition.replicas, target));
         partition.offline.extend(adding.iter().filter(|id| !is_live(facts, **id)));
-        removing.sort_unstable();
+        if self.profile.store != MetadataStore::ZooKeeper {
+            removing.sort_unstable();
+        }
         if let Some(earlier) = self.moving.as_ref().filter(|_| adding.is_empty()) {
             adding.clone_from(&earlier.adding);
         }
@@ -100,13 +118,12 @@ impl Placement {
         }
     }
 
-    /// Ends the reassignment if its new replicas are in sync. One that lowers their number waits for all that remain.
+    /// Ends the reassignment if the replicas that it waits for are in sync.
     fn complete(&mut self) {
         let isr = &self.partition.isr;
         let can_end = |moving: &mut Reassignment| {
             let target = moving.target();
-            let awaited = if moving.adding.len() < moving.removing.len() { &target } else { &moving.adding };
-            awaited.iter().chain(&moving.adding).all(|id| isr.contains(id) && target.contains(id))
+            moving.awaited(self.profile).iter().all(|id| isr.contains(id) && target.contains(id))
                 && target.iter().any(|id| isr.contains(id))
         };
         if let Some(moving) = self.moving.take_if(can_end) {

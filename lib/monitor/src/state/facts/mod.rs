@@ -91,12 +91,8 @@ impl ClusterState {
             Some((topic.name.clone(), [(MIN_ISR.to_owned(), Setting { value, is_own: false })].into()))
         };
         let moving = self.reassignments().iter().map(|moving| {
-            let replicas =
-                self.partition(&moving.topic_partition).map(|at| at.replicas.to_vec()).unwrap_or_default();
-            (
-                moving.topic_partition.clone(),
-                Reassignment { replicas, adding: moving.adding.clone(), removing: moving.removing.clone() },
-            )
+            let replicas = self.partition(&moving.topic_partition).map_or(&[][..], |at| at.replicas);
+            (moving.topic_partition.clone(), moving.with_replicas(replicas))
         });
         let eligible = self
             .elr
@@ -214,6 +210,17 @@ fn topic_with<'a>(
         id: columns.id,
         is_internal: columns.is_internal,
         partitions: partitions.collect(),
+    }
+}
+
+impl snapshot::OngoingReassignment {
+    /// Returns the reassignment as the client describes it.
+    pub(crate) fn with_replicas(&self, replicas: &[NodeId]) -> Reassignment {
+        Reassignment {
+            replicas: replicas.to_vec(),
+            adding: self.adding.clone(),
+            removing: self.removing.clone(),
+        }
     }
 }
 

@@ -425,3 +425,22 @@ fn move_is_not_replaced_while_only_its_new_replicas_are_in_sync() {
         assert_eq!(of(&state, [moved(&[3, 4], &[1, 3], 1)]).check().is_err(), is_refused, "{isr:?}");
     }
 }
+
+#[test]
+fn move_beside_a_dead_replica_ends_only_in_some_releases() {
+    use MetadataStore::{KRaft, ZooKeeper};
+    for (store, release, is_stalled) in
+        [(ZooKeeper, "2.8", true), (KRaft, "3.7", false), (KRaft, "3.9", true), (KRaft, "4.4", false)]
+    {
+        let mut state = cluster(&[1, 2], &[1], 1);
+        state.facts.profile = ClusterProfile::new(store, release);
+        let grown = Move { partition: partition(), from: nodes(&[1, 2]), to: nodes(&[1, 2, 3]), bytes: None };
+
+        let review = of(&state, [vec![grown].into()]);
+        assert_eq!(
+            warnings(&review).contains(&"the move of t-0 cannot finish until broker 2 is back"),
+            is_stalled,
+            "{release}"
+        );
+    }
+}
