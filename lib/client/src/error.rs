@@ -159,6 +159,12 @@ pub enum Error {
         /// Versions that this client supports.
         ours: String,
     },
+    /// The name of a new topic still belongs to a deleted one.
+    #[error("cannot create topic \"{topic}\": an earlier topic of this name is still being deleted")]
+    BeingDeleted {
+        /// Name of the topic.
+        topic: String,
+    },
     /// The request cannot be encoded in the required version.
     #[error("cannot encode {api} version {version}")]
     Encode {
@@ -279,7 +285,9 @@ impl Error {
     /// Returns the class of the error.
     pub fn class(&self) -> ErrorClass {
         match self {
-            Self::Options(_) | Self::Encode { .. } | Self::Closed(_) => ErrorClass::Caller,
+            Self::Options(_) | Self::Encode { .. } | Self::Closed(_) | Self::BeingDeleted { .. } => {
+                ErrorClass::Caller
+            }
             Self::Refused(_) => ErrorClass::Refused,
             Self::Security { source, .. } if source.is_denial() => ErrorClass::Denied,
             Self::NoBroker { source: Some(source), .. } if source.class() == ErrorClass::Denied => {
@@ -335,6 +343,9 @@ impl Error {
             Self::Unsupported { .. } => Some(
                 "this cluster does not offer the request; `kr cluster api-versions` lists those that it does",
             ),
+            Self::BeingDeleted { .. } => {
+                Some("the deletion ends only when all brokers with its replicas run; see `kr broker list`")
+            }
             Self::Broker { code, .. } => hint_of(*code),
             _ => None,
         }

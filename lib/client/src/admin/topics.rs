@@ -1,6 +1,7 @@
 //! Topics: list, describe, create, delete.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use kafka_protocol::messages::create_partitions_request::{
     CreatePartitionsAssignment, CreatePartitionsTopic,
@@ -16,6 +17,7 @@ use kafka_protocol::messages::{
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
+use tokio::time::Instant;
 
 use super::{Listing, check_code, wire_text};
 use crate::attempt::Attempt;
@@ -35,6 +37,11 @@ const TOPICS_PER_REQUEST: usize = 1_000;
 
 /// Assumed number of partitions of a topic that leaves it to the cluster.
 const ASSUMED_PARTITIONS: usize = 50;
+
+/// Maximum time to wait for the name of a deleted topic. It takes longer only while one of its brokers is down.
+const DELETED_WITHIN: Duration = Duration::from_secs(10);
+/// Pause between two attempts to take such a name.
+const DELETION_POLL: Duration = Duration::from_millis(200);
 
 /// A topic to create.
 #[derive(Clone, Debug, Default)]
@@ -177,8 +184,55 @@ impl Client {
 
     /// Creates topics, or only checks the request if `validate_only` is true.
     ///
-    /// Temporary errors are retried until the deadline.
+    /// Temporary errors are retried until the deadline. With ZooKeeper, the name of a deleted topic stays taken for a while.
+    /// This waits for such a name, so that TOPIC_ALREADY_EXISTS always means a topic that can be used.
     pub async fn create_topics(
+        &self,
+        topics: &[NewTopic],
+        validate_only: bool,
+    ) -> Result<TopicResult<CreatedTopic>, Error> {
+        let mut results = self.request_creation(topics, validate_only).await?;
+        let give_up = Instant::now() + self.patience(DELETED_WITHIN);
+
+        let mut taken = self.being_deleted(&results).await;
+        while !taken.is_empty() && Instant::now() < give_up {
+            tokio::time::sleep(DELETION_POLL).await;
+            let waiting: Vec<NewTopic> =
+                topics.iter().filter(|topic| taken.contains(&topic.name)).cloned().collect();
+            let retried = match self.request_creation(&waiting, validate_only).await {
+                Ok(retried) => retried,
+                Err(error) => failed_together("create topics", Vec::from_iter(taken), &error),
+            };
+            taken = self.being_deleted(&retried).await;
+            replace_results(&mut results, retried);
+        }
+
+        replace_results(
+            &mut results,
+            taken.into_iter().map(|topic| (topic.clone(), Err(Error::BeingDeleted { topic }))).collect(),
+        );
+        Ok(results)
+    }
+
+    /// Returns the names that are taken although the metadata has no such topic.
+    async fn being_deleted(&self, results: &TopicResult<CreatedTopic>) -> BTreeSet<String> {
+        let is_taken = |error: &Error| error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS);
+        let taken = results.iter().filter(|(_, result)| result.as_ref().is_err_and(is_taken));
+        let names: Vec<&str> = taken.map(|(name, _)| name.as_str()).collect();
+        if names.is_empty() {
+            return BTreeSet::new();
+        }
+
+        let failed =
+            self.refresh(Topics::Named(&names), self.options().request_timeout).await.unwrap_or_default();
+        failed
+            .into_iter()
+            .filter(|(_, code)| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+            .map(|(name, _)| name)
+            .collect()
+    }
+
+    async fn request_creation(
         &self,
         topics: &[NewTopic],
         validate_only: bool,
@@ -327,7 +381,7 @@ impl Client {
         what: &str,
         names: Vec<String>,
         records: usize,
-        ask: impl AsyncFn(&[String], std::time::Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
+        ask: impl AsyncFn(&[String], Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
     ) -> Result<TopicResult<T>, Error> {
         let mut results = TopicResult::new();
         for part in names.chunks((RECORDS_PER_REQUEST / records).clamp(1, TOPICS_PER_REQUEST)) {
@@ -348,7 +402,7 @@ impl Client {
         &self,
         what: &str,
         names: Vec<String>,
-        ask: &impl AsyncFn(&[String], std::time::Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
+        ask: &impl AsyncFn(&[String], Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
     ) -> Result<TopicResult<T>, Error> {
         let mut tries = RetryLoop::new(self, what);
         let mut left = names.clone();
@@ -389,6 +443,15 @@ impl Client {
             }
         }
         Ok(names.into_iter().filter_map(|name| done.remove(&name).map(|result| (name, result))).collect())
+    }
+}
+
+fn replace_results<T>(results: &mut TopicResult<T>, newer: TopicResult<T>) {
+    let mut newer = BTreeMap::from_iter(newer);
+    for (name, result) in results {
+        if let Some(new) = newer.remove(name) {
+            *result = new;
+        }
     }
 }
 

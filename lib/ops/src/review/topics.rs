@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
+use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 
 use super::predict;
@@ -154,7 +155,17 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         ))
     };
     review.warn(topics.iter().filter_map(internal));
+
+    if state.facts.profile.follows(Rule::DeletesInBackground) {
+        review.warn(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
+    }
     step
+}
+
+fn delayed_deletion(topic: &Topic, state: &State) -> Option<Warning> {
+    let mut replicas = topic.partitions.iter().flat_map(|partition| &partition.replicas);
+    let id = replicas.find(|id| !predict::is_live(&state.facts, **id))?;
+    Some(Warning::advice(format!("the name \"{}\" stays taken until broker {id} is back", topic.name)))
 }
 
 /// Returns a warning unless a topic is known to be empty and unread.
