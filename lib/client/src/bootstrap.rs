@@ -8,7 +8,7 @@ use kr_kafka::listener::SecurityProtocol;
 use kr_wire::messages::MetadataResponse;
 
 use crate::calls::Call;
-use crate::connection::Connection;
+use crate::connection::{Connection, fallback};
 use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::{Address, Options};
@@ -39,7 +39,7 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     loop {
         if let Some(address) = untried.next() {
             let options = options.clone();
-            attempts.spawn(async move { introduce(&address, &options).await });
+            attempts.spawn(async move { introduce_or_retry(&address, &options).await });
         }
         let attempt = tokio::select! {
             attempt = attempts.join_next() => attempt,
@@ -49,7 +49,8 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
         match attempt {
             Ok(Ok(connected)) => return Ok(connected),
             Ok(Err(error)) => {
-                let is_more_telling = last.is_none() || matches!(error, Error::Security { .. });
+                let is_more_telling =
+                    last.is_none() || matches!(error, Error::Security { .. } | Error::TooOld { .. });
                 last = if is_more_telling { Some(Box::new(error)) } else { last };
             }
             // A task that was cancelled or panicked says nothing about the broker.
@@ -58,9 +59,29 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     }
     match last {
         // The broker was reachable, so "cannot reach a broker" would be wrong.
-        Some(error) if matches!(*error, Error::Security { .. }) => Err(*error),
+        Some(error) if matches!(*error, Error::Security { .. } | Error::TooOld { .. }) => Err(*error),
         source => Err(Error::NoBroker { addresses: comma_separated(&options.bootstrap), source }),
     }
+}
+
+async fn introduce_or_retry(
+    address: &Address,
+    options: &Options,
+) -> Result<(Arc<Connection>, MetadataResponse), Error> {
+    let first = introduce(address, options).await;
+    let Some(cautious) = first.as_ref().err().and_then(|error| fallback::cautious_after(error, options))
+    else {
+        return first;
+    };
+
+    let (connection, metadata) = match introduce(address, &cautious).await {
+        Err(Error::Disconnected { .. } | Error::Connect { .. }) => return first,
+        second => second?,
+    };
+    if !connection.versions().is_some_and(fallback::was_closed_by_chance) {
+        fallback::stay_cautious(options);
+    }
+    Ok((connection, metadata))
 }
 
 async fn introduce(
@@ -76,17 +97,21 @@ async fn introduce(
         return Ok((Arc::new(connection), of_controllers(controllers)?));
     }
     let early = || metadata_request(Topics::Named(&[]));
-    let (versions, metadata) =
-        tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
-    match (versions, metadata) {
-        // The first timeout closes the connection, so the other request has only lost it.
-        (Err(_), Err(late @ Error::NoAnswer { .. })) => return Err(late),
-        (Err(error), _) => return Err(error),
-        (Ok(_), Ok(metadata)) => return Ok((Arc::new(connection), metadata)),
-        (Ok(_), Err(_)) => {}
+    if fallback::is_cautious(options) {
+        connection.handshake(wait).await?;
+    } else {
+        let (versions, metadata) =
+            tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
+        match (versions, metadata) {
+            // The first timeout closes the connection, so the other request has only lost it.
+            (Err(_), Err(late @ Error::NoAnswer { .. })) => return Err(late),
+            (Err(error), _) => return Err(error),
+            (Ok(_), Ok(metadata)) => return Ok((Arc::new(connection), metadata)),
+            (Ok(_), Err(_)) => {}
+        }
     }
 
-    // The assumed version was wrong. Brokers close the connection after a request with an unsupported version.
+    // The assumed version may be wrong. Brokers close the connection after a request with an unsupported version.
     let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
     let connection =
         if connection.is_open() { connection } else { Connection::open(address, options).await? };

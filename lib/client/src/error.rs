@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use kr_kafka::profile::OLDEST_SUPPORTED;
 use kr_text::duration::show_duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
@@ -165,6 +166,12 @@ pub enum Error {
         /// Name of the topic.
         topic: String,
     },
+    /// The broker has a release of Apache Kafka that this client does not support.
+    #[error("{address} is older than Kafka {}, the oldest release that kr supports", OLDEST_SUPPORTED)]
+    TooOld {
+        /// Address of the broker.
+        address: Address,
+    },
     /// The request cannot be encoded in the required version.
     #[error("cannot encode {api} version {version}")]
     Encode {
@@ -299,6 +306,7 @@ impl Error {
             Self::Connect { .. }
             | Self::NoBroker { .. }
             | Self::Disconnected { .. }
+            | Self::TooOld { .. }
             | Self::WrongBroker { .. }
             | Self::NotABroker { .. } => ErrorClass::Unreachable,
             Self::TimedOut { .. } | Self::NoAnswer { .. } | Self::TooSlow { .. } => ErrorClass::TimedOut,
@@ -346,6 +354,7 @@ impl Error {
             Self::BeingDeleted { .. } => {
                 Some("the deletion ends only when all brokers with its replicas run; see `kr broker list`")
             }
+            Self::TooOld { .. } => Some("upgrade the brokers, or use the scripts of their release"),
             Self::Broker { code, .. } => hint_of(*code),
             _ => None,
         }

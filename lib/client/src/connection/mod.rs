@@ -12,6 +12,7 @@
 //! ```
 
 mod dial;
+pub(crate) mod fallback;
 pub mod http;
 mod opening;
 mod prepared;
@@ -52,7 +53,7 @@ use crate::safety::{self, Guard, Operation};
 use crate::tap::{Exchange, Tap};
 use crate::versions::NodeVersions;
 use dial::NotConnected;
-use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
+use opening::{AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
 
 pub use crate::security_error::{KerberosFailure, PrepareError, SecurityError};
@@ -90,6 +91,7 @@ pub struct Connection {
     tap: Option<Tap>,
     deadline: Deadline,
     versions: OnceLock<NodeVersions>,
+    first_api_versions: Arc<OnceLock<i16>>,
     /// Broker that has proved to be at the other end.
     pub(crate) peer: OnceLock<NodeId>,
     /// Time at which the connection must be replaced, because the broker requires a new authentication.
@@ -221,6 +223,7 @@ impl Connection {
             tap,
             deadline,
             versions,
+            first_api_versions: Arc::clone(&options.first_api_versions),
             peer: OnceLock::new(),
             expires,
             reader,
@@ -253,11 +256,16 @@ impl Connection {
         if let Some(versions) = self.versions.get() {
             return Ok(versions);
         }
-        for version in API_VERSIONS {
+        for version in fallback::versions_to_try(&self.first_api_versions) {
             let response = self.ask_versions(version, wait).await?;
             let code = ErrorCode(response.error_code);
             if code.is_ok() {
-                return Ok(self.versions.get_or_init(|| NodeVersions::of(&response)));
+                let versions = NodeVersions::of(&response);
+                if versions.profile().is_too_old() {
+                    return Err(Error::TooOld { address: self.address().clone() });
+                }
+                fallback::note_answered(&self.first_api_versions);
+                return Ok(self.versions.get_or_init(|| versions));
             }
             if code != ErrorCode::UNSUPPORTED_VERSION {
                 return Err(Error::broker(format!("get the API versions of {}", self.address()), code, None));

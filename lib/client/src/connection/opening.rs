@@ -6,7 +6,7 @@
 //! Without SASL, nothing is sent here, so that the caller can send ApiVersions together with its first request.
 
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,6 +21,7 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::dial::{Dialled, Duplex, NotConnected, dial};
+use super::fallback;
 use super::prepared::{PreparedSecurity, prepared};
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
 use super::tls::Tls;
@@ -30,9 +31,6 @@ use crate::login_history::SecretHistory;
 use crate::options::{Address, NodeLogin, Options};
 use crate::security_error::SecurityError;
 use crate::versions::NodeVersions;
-
-/// Versions of ApiVersions in the order in which they are tried: 4 (KIP-1022), 3 (KIP-511), 0 for older brokers.
-pub const API_VERSIONS: [i16; 3] = [4, 3, 0];
 
 /// Version 1 of SaslHandshake announces that SaslAuthenticate follows (KIP-152).
 const SASL_HANDSHAKE: i16 = 1;
@@ -128,6 +126,7 @@ async fn log_in(
         client_id: &options.client_id,
         protocol: options.security.protocol().name(),
         correlation_id: 0,
+        first_api_versions: &options.first_api_versions,
     };
     let wait = || options.deadline.limit(options.request_timeout);
     let (wait, outcome) = match (&options.node_login, &prepared.mechanism) {
@@ -181,6 +180,7 @@ struct Handshake<'a> {
     client_id: &'a str,
     protocol: &'static str,
     correlation_id: i32,
+    first_api_versions: &'a OnceLock<i16>,
 }
 
 impl Handshake<'_> {
@@ -249,11 +249,12 @@ impl Handshake<'_> {
     }
 
     async fn versions(&mut self) -> Result<NodeVersions, Error> {
-        for version in API_VERSIONS {
+        for version in fallback::versions_to_try(self.first_api_versions) {
             let body = self.ask::<ApiVersionsRequest>(version, versions_request(version)).await?;
             let response: ApiVersionsResponse = decode_versions(self.address, version, body)?;
             let code = ErrorCode(response.error_code);
             if code.is_ok() {
+                fallback::note_answered(self.first_api_versions);
                 return Ok(NodeVersions::of(&response));
             }
             if code != ErrorCode::UNSUPPORTED_VERSION {

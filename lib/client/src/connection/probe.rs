@@ -12,6 +12,7 @@ use kr_text::count::counted;
 use kr_wire::messages::MetadataResponse;
 use tokio::time::{Instant, timeout};
 
+use super::fallback;
 use super::tls::{TlsView, view};
 use super::{Connection, SecurityError, Stream, opening};
 use crate::calls::Call;
@@ -105,7 +106,14 @@ pub async fn probe(address: &Address, options: &Options) -> ProbeResult {
     let mut probe = ProbeResult::default();
     // The failed step is already stored.
     let _ = steps(&mut probe, address, options).await;
-    probe
+
+    let Some(cautious) = probe.failure().and_then(|(_, error)| fallback::cautious_after(error, options))
+    else {
+        return probe;
+    };
+    let mut second = ProbeResult::default();
+    let _ = steps(&mut second, address, &cautious).await;
+    second
 }
 
 async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) -> Option<()> {

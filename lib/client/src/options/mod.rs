@@ -20,7 +20,7 @@ mod tls;
 pub mod tunnel;
 mod value;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use crate::login_history::LoginHistory;
@@ -66,6 +66,8 @@ pub struct Options {
     pub security: Security,
     /// Outcomes of earlier logins, shared by all clones of the options.
     pub logins: LoginHistory,
+    /// Version of ApiVersions with which a handshake has begun and succeeded, shared by all clones of the options.
+    pub first_api_versions: Arc<OnceLock<i16>>,
     /// Login as a node of a dev cluster, which replaces TLS and SASL.
     pub node_login: Option<NodeLogin>,
     /// Address map and proxy.
@@ -108,6 +110,7 @@ impl Default for Options {
             rack: None,
             security: Security::default(),
             logins: LoginHistory::default(),
+            first_api_versions: Arc::default(),
             node_login: None,
             tunnel: Tunnel::default(),
             registry: RegistryOptions::default(),
