@@ -1,7 +1,7 @@
 //! `kafka-configs`: describes and changes the configs of topics, brokers and groups. [`super::users`] has users and clients.
 
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget};
-use kr_ops::config::entity::{Entity, own_source};
+use kr_ops::config::entity::Entity;
 
 use super::call::{Call, ScriptError, words};
 use super::cluster::active_brokers;
@@ -94,7 +94,7 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
     for name in names {
         let Entity(target) = format!("{kind}/{name}").parse().map_err(CliError::usage)?;
         let mut entries = entries(call, &target).await?;
-        entries.retain(|entry| shows_all || entry.source == own_source(&target));
+        entries.retain(|entry| shows_all || entry.source == target.own_source());
         entries.sort_by(|a, b| a.name.cmp(&b.name));
         call.print_escaped(&match target {
             ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),

@@ -46,7 +46,7 @@ async fn change_configs(
     context: &mut Context,
 ) -> Result<Report<KeyChange>, CliError> {
     let client = context.client().await?;
-    edit::require_incremental(&client).await?;
+    edit::require_support(&client).await?;
     let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
     edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use clap::Args;
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
-use kr_ops::config::entity::{name_of, own_source};
+use kr_ops::config::entity::name_of;
 use kr_ops::config::{edit, unknown_key};
 use kr_ops::report::{Failure, Report};
 use schemars::JsonSchema;
@@ -161,7 +161,7 @@ pub async fn run(
         for key in select.keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
             context.warn(&format!("warning: {}", unknown_key::warning(&target, key, &configs)));
         }
-        let own = own_source(&target);
+        let own = target.own_source();
         let is_wanted = |config: &ConfigEntry| match select.keys.as_slice() {
             [] => select.all || config.source == own,
             keys => keys.contains(&config.name),

@@ -169,15 +169,15 @@ fn config_that_deletes_records_requires_yes() {
 }
 
 #[test]
-fn brokers_without_incremental_config_changes_are_rejected() {
+fn cluster_without_a_request_for_configs_says_so() {
     let cluster = cluster();
     cluster.state().apis.remove(&INCREMENTAL_ALTER_CONFIGS);
     let ran = kr_on(&cluster, &["topic", "config", "set", "orders", "retention.ms=500"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
     [stderr]
-    error: cannot change configs: these brokers are older than Kafka 2.3
-    hint: they only accept a full list of overrides, which would undo concurrent changes of others
+    error: cannot change configs: this cluster offers no request for that
+    hint: use the console or the API of its provider
     ");
     assert_eq!(writes(&cluster), 0);
 }

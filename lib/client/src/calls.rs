@@ -178,6 +178,7 @@ calls! {
         CreateAcls(30): CreateAclsRequest -> CreateAclsResponse;
         DeleteAcls(31): DeleteAclsRequest -> DeleteAclsResponse;
         DescribeConfigs(32): DescribeConfigsRequest -> DescribeConfigsResponse;
+        AlterConfigs(33): AlterConfigsRequest -> AlterConfigsResponse;
         AlterReplicaLogDirs(34): AlterReplicaLogDirsRequest -> AlterReplicaLogDirsResponse;
         DescribeLogDirs(35): DescribeLogDirsRequest -> DescribeLogDirsResponse;
         SaslAuthenticate(36): SaslAuthenticateRequest -> SaslAuthenticateResponse;

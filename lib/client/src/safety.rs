@@ -313,6 +313,13 @@ fn operations_by_content(request: &RequestKind, operation: Operation) -> Vec<Ope
         RequestKind::CreatePartitions(request) => (request.validate_only, vec![operation]),
         RequestKind::UpdateFeatures(request) => (request.validate_only, vec![operation]),
         RequestKind::AlterClientQuotas(request) => (request.validate_only, vec![operation]),
+        RequestKind::AlterConfigs(request) => {
+            let resources = request.resources.iter();
+            (
+                request.validate_only,
+                resources.map(|resource| config_operation(resource.resource_type)).collect(),
+            )
+        }
         RequestKind::IncrementalAlterConfigs(request) => {
             let resources = request.resources.iter();
             (

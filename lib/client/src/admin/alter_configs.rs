@@ -1,9 +1,10 @@
-//! Incremental changes of configs (KIP-339; Kafka 2.3 and newer). Configs that are not named stay unchanged.
+//! Changes of single configs, with IncrementalAlterConfigs (KIP-339) if the cluster has it. Other configs stay unchanged.
 
 use std::collections::BTreeMap;
 
 use kafka_protocol::messages::IncrementalAlterConfigsRequest;
 use kafka_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 
 use super::configs::ConfigTarget;
@@ -113,6 +114,17 @@ impl Client {
         changes: &[(ConfigTarget, Vec<ConfigEdit>)],
         validate_only: bool,
     ) -> Result<AlteredConfigs, Error> {
+        if !self.node_versions(Route::Any).await?.offers(ApiKey::IncrementalAlterConfigs) {
+            let mut results = AlteredConfigs::new();
+            for (target, edits) in changes {
+                results.push((
+                    target.clone(),
+                    Box::pin(self.replace_configs(target, edits, validate_only)).await,
+                ));
+            }
+            return Ok(results);
+        }
+
         let asked = by_receiver(changes).into_iter().map(|(broker, group)| {
             let client = self.clone();
             async move { (client.alter_some(broker, &group, validate_only).await, group) }

@@ -43,6 +43,18 @@ pub enum ConfigTarget {
 }
 
 impl ConfigTarget {
+    /// Returns the source of values that are set on the resource itself.
+    pub fn own_source(&self) -> ConfigSource {
+        match self {
+            Self::Topic(_) => ConfigSource::Topic,
+            Self::Broker(_) => ConfigSource::Broker,
+            Self::BrokerDefault => ConfigSource::BrokerDefault,
+            Self::BrokerLogger(_) => ConfigSource::BrokerLogger,
+            Self::ClientMetrics(_) => ConfigSource::ClientMetrics,
+            Self::Group(_) => ConfigSource::Group,
+        }
+    }
+
     /// Describes an operation on this target for errors.
     pub(super) fn attempt(&self, verb: &str) -> Attempt {
         match self {

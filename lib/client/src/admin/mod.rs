@@ -28,6 +28,7 @@ mod quotas;
 mod reassignments;
 mod record_times;
 mod registrations;
+mod replace_configs;
 mod replica_log;
 mod target_replicas;
 mod tokens;

@@ -1,8 +1,5 @@
 //! Changes single configs of any resource: predicts the new values, and verifies the values that the
 //! cluster reports.
-//!
-//! Only IncrementalAlterConfigs is used (KIP-339). Brokers before 2.3 do not support it and are rejected. The older
-//! AlterConfigs replaces all configs at once, and would revert changes that others made in the meantime.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,14 +27,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Edits per resource.
 pub type Edits = Vec<(ConfigTarget, Vec<ConfigEdit>)>;
 
-/// Returns an error if the cluster does not support incremental changes.
-pub async fn require_incremental(client: &Client) -> Result<(), OpsError> {
+/// Returns an error if the cluster has no request to change configs.
+pub async fn require_support(client: &Client) -> Result<(), OpsError> {
     let versions = client.node_versions(Route::Any).await?;
-    if versions.range(ApiKey::IncrementalAlterConfigs as i16).is_some() {
+    if versions.offers(ApiKey::IncrementalAlterConfigs) || versions.offers(ApiKey::AlterConfigs) {
         return Ok(());
     }
-    Err(OpsError::failed("cannot change configs: these brokers are older than Kafka 2.3")
-        .hint("they only accept a full list of overrides, which would undo concurrent changes of others"))
+    Err(OpsError::failed("cannot change configs: this cluster offers no request for that")
+        .hint("use the console or the API of its provider"))
 }
 
 /// Adds the expected effect of each edit to the report.

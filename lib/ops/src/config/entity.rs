@@ -1,6 +1,6 @@
 //! Resource with configs in the form `TYPE/NAME`.
 
-use kr_client::admin::{ConfigSource, ConfigTarget};
+use kr_client::admin::ConfigTarget;
 use kr_wire::ids::NodeId;
 
 /// Resource with configs.
@@ -40,18 +40,6 @@ pub fn name_of(target: &ConfigTarget) -> String {
         ConfigTarget::BrokerDefault => "broker/default".to_owned(),
         ConfigTarget::BrokerLogger(id) => format!("logger/{id}"),
         ConfigTarget::ClientMetrics(name) => format!("client-metrics/{name}"),
-    }
-}
-
-/// Returns the source of values that are set on the resource itself.
-pub fn own_source(target: &ConfigTarget) -> ConfigSource {
-    match target {
-        ConfigTarget::Topic(_) => ConfigSource::Topic,
-        ConfigTarget::Broker(_) => ConfigSource::Broker,
-        ConfigTarget::BrokerDefault => ConfigSource::BrokerDefault,
-        ConfigTarget::BrokerLogger(_) => ConfigSource::BrokerLogger,
-        ConfigTarget::ClientMetrics(_) => ConfigSource::ClientMetrics,
-        ConfigTarget::Group(_) => ConfigSource::Group,
     }
 }
 

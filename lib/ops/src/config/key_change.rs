@@ -12,7 +12,6 @@ use kr_kafka::configs::{TOPIC_KEYS, normal_form};
 use kr_kafka::secret_keys::is_secret;
 use kr_wire::ids::NodeId;
 
-use super::entity::own_source;
 use crate::manifest::config_value::is_same_value;
 
 /// Function that returns the name of a resource for messages and failures.
@@ -61,7 +60,7 @@ impl KeyChange {
     /// Calculates the effect of an edit on a resource with these configs.
     pub fn of(target: &ConfigTarget, edit: &ConfigEdit, configs: &[ConfigEntry]) -> Self {
         let entry = configs.iter().find(|entry| entry.name == edit.name);
-        let own = own_source(target);
+        let own = target.own_source();
         let own_before = entry.and_then(|entry| own_value(entry, own));
         let is_sensitive = entry.map_or_else(|| is_secret(&edit.name), |entry| entry.is_sensitive);
         let base = match &own_before {
@@ -122,7 +121,7 @@ impl KeyChange {
     /// Stores the value that the cluster reports after the change. Returns true if it is the expected one.
     pub fn observe(&mut self, configs: &[ConfigEntry]) -> bool {
         let entry = configs.iter().find(|entry| entry.name == self.key);
-        let own = entry.and_then(|entry| own_value(entry, own_source(&self.target)));
+        let own = entry.and_then(|entry| own_value(entry, self.target.own_source()));
         // After a reset, a logger has the level of its parent, but reports it as its own.
         if matches!(self.target, ConfigTarget::BrokerLogger(_)) && self.own_after.is_none() {
             return true;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
 use kr_client::{Client, Error, ErrorCode, Route};
 
-use crate::config::entity::{name_of, own_source};
+use crate::config::entity::name_of;
 use crate::report::{Failure, hidden_failure, successes};
 
 /// Value with its origin.
@@ -126,7 +126,7 @@ async fn configs(client: &Client, include_internal: bool) -> Result<SectionConte
     let (mut objects, mut gaps) = (Objects::new(), hidden(client, Listing::Topics).await);
     let described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
     for (target, configs) in successes(described, &mut gaps) {
-        let own = own_source(&target);
+        let own = target.own_source();
         let is_compared = |config: &ConfigEntry| {
             // Brokers may have different values in their properties files. Only cluster-wide defaults are compared.
             !matches!(target, ConfigTarget::BrokerDefault) || config.source == ConfigSource::BrokerDefault

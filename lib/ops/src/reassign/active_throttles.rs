@@ -6,7 +6,6 @@ use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
 use kr_wire::ids::NodeId;
 
-use crate::config::entity::own_source;
 use crate::error::OpsError;
 use crate::report::{Failure, successes};
 use kr_kafka::throttle_keys::{DIRECTORY_RATE, KEYS};
@@ -74,7 +73,7 @@ async fn report_stale_directory_rates(client: &Client, live: &[NodeId], found: &
 fn throttles(target: &ConfigTarget, entries: Vec<ConfigEntry>, is_stale: bool) -> Vec<ActiveThrottle> {
     let is_own = |entry: &ConfigEntry| {
         // Cluster-wide defaults are listed separately and can only be removed there.
-        entry.source == own_source(target) && KEYS.contains(&entry.name.as_str())
+        entry.source == target.own_source() && KEYS.contains(&entry.name.as_str())
     };
     let found = entries.into_iter().filter(is_own).filter_map(|entry| {
         let value = entry.value.filter(|value| !value.is_empty())?;

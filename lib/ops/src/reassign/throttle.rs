@@ -18,7 +18,6 @@ use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::plan::Move;
-use crate::config::entity::own_source;
 use crate::config::key_change::{restoring, target};
 use crate::error::{Kind, OpsError};
 use crate::observer::Observer;
@@ -327,7 +326,7 @@ fn overrides<'a>(
     keys: impl IntoIterator<Item = &'a str>,
 ) -> BTreeMap<String, Option<String>> {
     let value = |key: &str| {
-        let entry = entries.iter().find(|entry| entry.name == key && entry.source == own_source(target));
+        let entry = entries.iter().find(|entry| entry.name == key && entry.source == target.own_source());
         (key.to_owned(), entry.and_then(|entry| entry.value.clone()))
     };
     keys.into_iter().map(value).collect()
