@@ -301,8 +301,8 @@ fn old_brokers_require_the_number_of_partitions_and_replicas() {
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "create", "new", "-p", "3"]).page(), @"
     [exit 2]
     [stderr]
-    error: specify partitions and replicas: these brokers are older than Kafka 2.4
-    hint: add -p and -r; older brokers have no defaults
+    error: specify partitions and replicas: this cluster does not apply its defaults
+    hint: add -p and -r, or partitions and replication_factor in a file
     ");
     assert_eq!(kr_on(&cluster, &["topic", "create", "new", "-p", "3", "-r", "1"]).code, 0);
 }

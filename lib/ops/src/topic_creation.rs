@@ -78,8 +78,8 @@ pub async fn require_numbers(client: &Client, topics: &[NewTopic]) -> Result<(),
     let newest = client.node_versions(Route::Any).await?.range(ApiKey::CreateTopics as i16);
     match newest {
         Some((_, newest)) if newest < WITH_DEFAULTS => {
-            Err(OpsError::usage("specify partitions and replicas: these brokers are older than Kafka 2.4")
-                .hint("add -p and -r; older brokers have no defaults"))
+            Err(OpsError::usage("specify partitions and replicas: this cluster does not apply its defaults")
+                .hint("add -p and -r, or partitions and replication_factor in a file"))
         }
         _ => Ok(()),
     }

@@ -37,6 +37,7 @@ use crate::reassign::throttle;
 use crate::topic::lookup::existing_topics;
 use crate::topic::measure::{self, Ends};
 use crate::topic::usage::known_readers;
+use crate::topic_creation::require_numbers;
 
 /// Maximum time to wait for data that only adds warnings.
 const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
@@ -57,6 +58,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     for change in changes {
         match change {
             Change::CreateTopics(topics) => {
+                require_numbers(client, topics).await?;
                 read_defaults(client, topics, &mut state).await;
                 read_fenced_brokers(client, topics, &mut state).await;
             }

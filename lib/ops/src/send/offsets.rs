@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{GroupType, NewOffset, TopicPartition};
+use kr_client::safety::Operation;
 use kr_client::{Client, Error, ErrorCode};
 
 use super::{Sent, Target, undo};
@@ -22,6 +23,14 @@ const ACTIVE: [ErrorCode; 5] = [
 /// Changes the offsets. A failure in one group does not affect the others.
 pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, observer: &mut dyn Observer) {
     for group in groups {
+        // Before Kafka 2.4, offsets cannot be deleted. The group must not be left half changed.
+        let deletes =
+            group.group_type != GroupType::Share && group.offsets.iter().any(|edit| edit.after.is_none());
+        if deletes && let Err(error) = client.check_operations(&[Operation::GROUP_OFFSETS_DELETE]).await {
+            sent.fail(Target::Group(group.group.clone()), group.group.clone(), &error);
+            continue;
+        }
+
         let known = sent.failures.len();
         if let Err(error) = commit(client, group, sent).await {
             sent.fail(Target::Group(group.group.clone()), group.group.clone(), &error);

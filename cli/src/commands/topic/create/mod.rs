@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_ops::send::Target;
-use kr_ops::topic_creation::{self, require_numbers};
+use kr_ops::topic_creation;
 
 use crate::commands::prelude::*;
 use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
@@ -100,7 +100,6 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             "warning: \"{one}\" and \"{other}\" have the same name in metrics, where . becomes _; use only one of . and _"
         ));
     }
-    require_numbers(&context.client().await?, &topics).await?;
     let reviewed = change::review(context, Change::CreateTopics(topics.clone()).into()).await?;
     let mut report = Report::default();
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
