@@ -87,6 +87,11 @@ impl Topic {
 }
 
 impl Partition {
+    /// Returns true if the cluster names a leader but no replicas, as Azure Event Hubs does.
+    pub fn hides_replicas(&self) -> bool {
+        self.leader.is_some() && self.replicas.is_empty()
+    }
+
     fn of(partition: MetadataResponsePartition) -> Self {
         let nodes = |ids: Vec<kr_wire::messages::BrokerId>| ids.into_iter().map(|id| NodeId(id.0)).collect();
         Self {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use kr_client::admin::{Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-use kr_health::{AddedReplicas, Cause, Data, Facts, Replication, Subject, causes_of, diagnose};
+use kr_health::{AddedReplicas, Cause, Confidence, Data, Facts, Replication, Subject, causes_of, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::partition::observe::{self, Replicas};
@@ -127,7 +127,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
         let between = began.elapsed();
         for partition in &named.partitions {
-            report.items.extend(row(partition, [&before, &now], between, &facts, &causes));
+            report.items.extend(
+                without_replicas(partition, &topics)
+                    .or_else(|| row(partition, [&before, &now], between, &facts, &causes)),
+            );
         }
     }
     context.show(&report)
@@ -177,6 +180,21 @@ fn unhealthy_partitions(
         });
     }
     named
+}
+
+/// Explains a partition of which the cluster names only the leader.
+fn without_replicas(name: &TopicPartition, topics: &[Topic]) -> Option<PartitionExplanation> {
+    let topic = topics.iter().find(|topic| *topic.name == *name.topic)?;
+    let leader = topic.partition(name.partition).filter(|partition| partition.hides_replicas())?.leader?;
+
+    let finding = format!("broker {leader} leads it; this cluster does not list replicas");
+    Some(PartitionExplanation {
+        topic: topic.name.clone(),
+        partition: name.partition.0,
+        state: State::Healthy,
+        evidence: vec![Evidence { confidence: Confidence::Certain, broker: Some(leader.0), finding }],
+        replica_states: Vec::new(),
+    })
 }
 
 fn row(

@@ -157,10 +157,12 @@ impl ClusterCopy {
             };
             let mut configs = described.configs.clone().unwrap_or_default();
             configs.extend(self.options.configs.clone());
+            // A source that lists no replicas leaves their number to the target.
+            let listed_factor = Some(described.replication_factor).filter(|factor| *factor > 0);
             topic.new = Some(NewTopic {
                 name: topic.name.clone(),
                 partitions: Some(described.partitions),
-                replication_factor: self.options.replication_factor.or(Some(described.replication_factor)),
+                replication_factor: self.options.replication_factor.or(listed_factor),
                 assignments: Vec::new(),
                 configs,
             });

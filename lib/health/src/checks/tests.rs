@@ -329,3 +329,17 @@ fn offsets_topic_that_exists_or_can_be_created_is_no_problem() {
     set_everywhere(&mut shrunk, "offsets.topic.replication.factor", "4");
     assert!(!found(&new).contains(&"S07") && !found(&shrunk).contains(&"S07"));
 }
+
+#[test]
+fn partitions_without_replica_lists_are_judged_only_by_their_leader() {
+    let mut facts = healthy();
+    for partition in facts.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+        partition.replicas.clear();
+        partition.isr.clear();
+    }
+    assert_eq!(found(&facts), [""; 0]);
+    assert_eq!(crate::diagnose(&facts), []);
+
+    orders(&mut facts).partitions[0].leader = None;
+    assert_eq!(found(&facts), ["P01"]);
+}

@@ -54,6 +54,11 @@ impl<'a> Replication<'a> {
         Self { leader: partition.leader, replicas: &partition.replicas, isr: &partition.isr, adding }
     }
 
+    /// Returns true if another replica than the preferred one leads.
+    pub fn is_not_preferred(self) -> bool {
+        self.leader.zip(self.replicas.first()).is_some_and(|(leader, first)| leader != *first)
+    }
+
     /// Returns the replicas that are not in sync, except those that are being added.
     pub fn missing(self) -> impl Iterator<Item = NodeId> + use<'a> {
         self.replicas.iter().copied().filter(move |id| !self.isr.contains(id) && !self.adding.contains(id))
@@ -81,6 +86,10 @@ impl<'a> Replication<'a> {
 
     /// Returns the number of in-sync replicas above the minimum; negative if there are fewer.
     fn spare(self, min_isr: MinIsr) -> Option<i64> {
+        // Some hosted services list no replicas at all.
+        if self.replicas.is_empty() {
+            return None;
+        }
         let in_sync = i64::try_from(self.isr.len()).ok()?;
         Some(in_sync - i64::from(min_isr.of(self.replicas.len())))
     }

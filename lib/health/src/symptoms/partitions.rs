@@ -206,7 +206,7 @@ fn of_partitions(
 }
 
 fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Symptom> {
-    let topics = facts.topics.iter().filter(|topic| !topic.partitions.is_empty() && is_so(facts, topic));
+    let topics = facts.topics.iter().filter(|topic| factor(facts, topic) > Some(0) && is_so(facts, topic));
     let symptom = |topic: &Topic| {
         let min = min_isr(facts, topic).map_or("unknown".to_owned(), |min| min.to_string());
         let seen =

@@ -77,7 +77,7 @@ pub const CHECKS: &[Check] = &[
                 }
                 let is_thin = |topic: &&kr_client::cluster_view::Topic| {
                     topic.is_internal
-                        && topic.partitions.iter().any(|p| facts.target_replicas(topic, p).len() < 2)
+                        && topic.partitions.iter().any(|p| facts.target_replicas(topic, p).len() == 1)
                 };
                 let thin = facts.topics.iter().filter(is_thin);
                 thin.map(|topic| Symptom::about(Target::Topic(topic.name.clone()), "1 replica")).collect()

@@ -62,7 +62,7 @@ impl Health {
             Self::UnderReplicated
         } else if criteria.reassignment.is_some() {
             Self::Reassigned
-        } else if partition.leader != partition.replicas.first().copied() {
+        } else if replication.is_not_preferred() {
             Self::NotPreferred
         } else {
             Self::Well
@@ -108,7 +108,7 @@ impl Counts {
         self.under_replicated += usize::from(is_under_replicated);
         self.under_min += usize::from(is_under_min == Some(true));
         self.offline += usize::from(!is_led);
-        self.not_preferred += usize::from(is_led && partition.leader != partition.replicas.first().copied());
+        self.not_preferred += usize::from(replication.is_not_preferred());
         self.unknown_min += usize::from(is_under_min.is_none() && is_under_replicated);
     }
 }

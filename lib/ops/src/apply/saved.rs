@@ -202,7 +202,7 @@ fn status(change: &Change, cluster: &Manifest) -> Status {
         }
         Change::SetReplicas { topic: name, before, after } => {
             let Some(now) = topic(name) else { return Status::Outdated };
-            let is_done = has_replicas(now, after);
+            let is_done = now.has_replicas_of(after);
             of(!is_done && now.assignment.starts_with(&before.assignment), is_done)
         }
         Change::SetQuota { entity, key, before, after } => {
@@ -226,14 +226,7 @@ fn is_same(one: Option<&String>, other: Option<&String>) -> bool {
 }
 
 fn has_shape(now: &Topic, wanted: &Topic) -> bool {
-    wanted.partitions.is_none_or(|count| now.partitions == Some(count)) && has_replicas(now, wanted)
-}
-
-fn has_replicas(now: &Topic, wanted: &Topic) -> bool {
-    match wanted.assignment.is_empty() {
-        true => wanted.replication_factor.is_none_or(|factor| now.replication_factor == Some(factor)),
-        false => wanted.assignment.iter().zip(&now.assignment).all(|(wanted, now)| wanted == now),
-    }
+    wanted.partitions.is_none_or(|count| now.partitions == Some(count)) && now.has_replicas_of(wanted)
 }
 
 fn has_configs(now: &Topic, wanted: &Topic) -> bool {

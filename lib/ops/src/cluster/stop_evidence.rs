@@ -92,6 +92,16 @@ impl Evidence {
 
     /// Adds the metadata of one broker.
     fn add(&mut self, topics: Vec<Topic>, stopped: &BTreeSet<NodeId>) {
+        if self.gaps.is_empty()
+            && topics.iter().flat_map(|topic| &topic.partitions).any(Partition::hides_replicas)
+        {
+            self.gaps.push(Failure::new(
+                "INCOMPLETE",
+                "replicas",
+                "this cluster does not list the replicas of its partitions",
+            ));
+        }
+
         for topic in topics {
             for partition in topic.partitions {
                 self.nodes.extend(&partition.replicas);

@@ -49,12 +49,27 @@ pub struct Topic {
 }
 
 impl Topic {
+    /// Returns true if this topic of a cluster has the wanted replicas, or if the cluster does not list them.
+    pub(crate) fn has_replicas_of(&self, wanted: &Self) -> bool {
+        if !wanted.assignment.is_empty() {
+            return wanted.assignment.iter().zip(&self.assignment).all(|(wanted, own)| wanted == own);
+        }
+        let is_unlisted = self.replication_factor.is_none() && self.assignment.is_empty();
+        is_unlisted || wanted.replication_factor.is_none_or(|factor| self.replication_factor == Some(factor))
+    }
+
     /// Creates a topic with these replicas. It has no replication factor if its partitions differ in their number.
     pub fn assigned(assignment: Vec<Vec<i32>>) -> Self {
+        let partitions = i32::try_from(assignment.len()).ok();
+        // Some hosted services list no replicas.
+        if assignment.iter().all(Vec::is_empty) {
+            return Self { partitions, ..Self::default() };
+        }
+
         let replicas = assignment.first().map(Vec::len);
         let common = replicas.filter(|count| assignment.iter().all(|brokers| brokers.len() == *count));
         Self {
-            partitions: i32::try_from(assignment.len()).ok(),
+            partitions,
             replication_factor: common.and_then(|count| i16::try_from(count).ok()),
             assignment,
             configs: None,

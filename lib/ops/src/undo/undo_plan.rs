@@ -19,6 +19,7 @@ use crate::manifest::config_value::is_same_value;
 use crate::send::Target;
 use crate::topic::lookup::{existing_topics, is_unknown};
 use crate::topic::measure;
+use crate::{manifest, topic_creation};
 
 /// Undo of a change.
 #[derive(Debug)]
@@ -160,12 +161,11 @@ async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<Restored
 
 /// Returns the request that creates a deleted topic again.
 pub fn new_topic(topic: &TopicBefore) -> NewTopic {
-    NewTopic {
-        name: topic.name.clone(),
-        assignments: topic.replicas.iter().map(|ids| nodes(ids)).collect(),
-        configs: topic.configs.clone(),
-        ..NewTopic::default()
-    }
+    let shape = manifest::Topic {
+        configs: Some(topic.configs.clone()),
+        ..manifest::Topic::assigned(topic.replicas.clone())
+    };
+    topic_creation::new_topic(&topic.name, &shape)
 }
 
 /// Converts the ids of brokers.

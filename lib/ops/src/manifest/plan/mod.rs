@@ -160,12 +160,7 @@ impl Planner<'_> {
                 self.plan.changes.push(change);
             }
         }
-        let differs = if wanted.assignment.is_empty() {
-            wanted.replication_factor.is_some() && wanted.replication_factor != actual.replication_factor
-        } else {
-            wanted.assignment.iter().zip(&actual.assignment).any(|(wanted, actual)| wanted != actual)
-        };
-        if differs {
+        if !actual.has_replicas_of(wanted) {
             let (before, after) = (actual.clone(), wanted.clone());
             self.plan.changes.push(Change::SetReplicas { topic: name.to_owned(), before, after });
         }
