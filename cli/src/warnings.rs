@@ -1,9 +1,14 @@
 //! Warnings about a listing that may be outdated or incomplete, because controllers or brokers do not respond.
 
+use std::collections::BTreeSet;
+
 use kr_client::Client;
 use kr_client::admin::Nodes;
+use kr_health::Data;
 use kr_ops::cluster::unconfirmed::without_controller;
 use kr_ops::report::Failure;
+use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 
 use crate::context::Context;
 use crate::output::Format;
@@ -31,4 +36,29 @@ pub fn note_unknown_registrations(nodes: &Nodes, context: &mut Context) {
     if nodes.quorum.is_some() && !nodes.knows_controllers {
         context.note("note: cannot reach the controllers, so lost controllers are not shown");
     }
+}
+
+/// Drops the warnings about denied requests if the context expects some. The diagnosis reports the others itself.
+pub fn forget_expected_denials(client: &Client, context: &mut Context) {
+    if context.config.expectations.denied.is_empty() {
+        return;
+    }
+    for gap in client.take_hidden().into_iter().filter(|gap| gap.needs.is_none()) {
+        context.note_incomplete(gap.into());
+    }
+}
+
+/// Says how to declare that the denial of this data is normal.
+pub fn hint_at_expected_denials(denied: &BTreeSet<Data>, context: &mut Context) {
+    let names =
+        comma_separated(denied.iter().filter(|data| Data::DENIABLE.contains(data)).map(|data| data.name()));
+    if names.is_empty() {
+        return;
+    }
+
+    let command = match context.config.context_name() {
+        Some(name) => format!("kr context edit {}", operand(name)),
+        None => "kr context add NAME -b ADDRESS".to_owned(),
+    };
+    context.note(&format!("hint: hosted services deny some requests to everyone; to accept that, run `{command} --expect-denied {names}`"));
 }

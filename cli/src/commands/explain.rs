@@ -3,13 +3,16 @@
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
 use kr_health::{Cause, Data, Facts, Subject, causes_of, diagnose};
+use kr_kafka::profile::MetadataStore;
 use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::shell::operand;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
+use crate::output::Format;
 use crate::rows::cause::{self, CauseRow};
+use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -47,21 +50,16 @@ published!(CauseRow, "explain");
 /// Runs `kr explain`.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let mut wanted = Wanted::causes();
+    let mut wanted =
+        Wanted { expected_denials: context.config.expectations.denied.clone(), ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
-    let Reading { mut facts, gaps } = Reading::of(&client, &wanted).await?;
-    let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
-    // One look can fall between two rebalances, so the group that the user asks about is watched even if it seems well.
-    if let Some(group) = facts
-        .groups
-        .iter_mut()
-        .find(|group| Some(&*group.id) == args.name.as_deref() && group.problem.is_none())
-    {
-        let silent = facts.unreachable.keys().copied().collect();
-        if let Some(watched) = GroupSurvey::new(&client, &silent).watch_one(&group.id).await? {
-            *group = watched.into();
-        }
+    let Reading { mut facts, gaps, excused } = Reading::of(&client, &wanted).await?;
+    if let Some(name) = &args.name {
+        watch_group(&client, name, &mut facts).await?;
     }
+    forget_expected_denials(&client, context);
+
+    let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
     let unknown = args.name.as_deref().filter(|_| subjects.as_ref().is_some_and(Vec::is_empty));
     // A group is not listed while it has no coordinator.
     facts.unread_groups.extend(unknown.map(Into::into));
@@ -85,12 +83,38 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         }
         context.warn(&format!("warning: {message}, but the lists may be incomplete"));
     }
+
+    let is_for_people = matches!(context.view.format, Format::Table | Format::Wide);
+    if is_for_people && causes.is_empty() && !failures.is_empty() && unknown.is_none() {
+        context.io.print("no alarms in what could be checked\n")?;
+    }
     let exit =
         context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
+    hint_at_expected_denials(&gaps.denied(), context);
+    excused.describe().iter().for_each(|sentence| context.note(sentence));
     for subject in subjects.iter().flatten().filter(|_| unknown.is_none()) {
         context.note(&format!("details: `{}`", details(subject)));
     }
     Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
+}
+
+/// Watches the group that the user asks about even if it seems well, because one look can fall between two rebalances.
+async fn watch_group(client: &Client, name: &str, facts: &mut Facts) -> Result<(), CliError> {
+    let seems_well = facts.groups.iter().any(|group| *group.id == *name && group.problem.is_none());
+    // Event Hubs does not list groups without members.
+    let may_be_unlisted =
+        facts.profile.store == MetadataStore::Undisclosed && subjects(facts, name).is_empty();
+    if !seems_well && !may_be_unlisted {
+        return Ok(());
+    }
+
+    let silent = facts.unreachable.keys().copied().collect();
+    let watched = GroupSurvey::new(client, &silent).watch_one(name).await?;
+    if let Some(watched) = watched.filter(|watched| seems_well || !watched.topics.is_empty()) {
+        facts.groups.retain(|group| group.id != watched.id);
+        facts.groups.push(watched.into());
+    }
+    Ok(())
 }
 
 /// Returns the causes that concern the objects of one name. Those of an object that the context ignores are notes.

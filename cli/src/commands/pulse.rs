@@ -13,7 +13,7 @@ use kr_health::{Cause, CauseKind, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::PollOptions;
-use kr_monitor::snapshot::{Source, Time, UnknownReason};
+use kr_monitor::snapshot::{Source, Time};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
@@ -21,6 +21,7 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::rows::cause::CauseRow;
+use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
 
 const EXAMPLES: &str = "Examples:
   kr pulse
@@ -86,6 +87,8 @@ struct Pulse {
     quorum_gap: Option<String>,
     /// Number of groups and topics that the context ignores, as a sentence; null if there are none.
     ignored: Option<String>,
+    /// Data that is not checked, because the cluster does not offer it or the context expects its denial.
+    excused: Vec<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
 }
@@ -163,7 +166,11 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
         worst: worst_partitions(&cluster),
         ..Pulse::of(&cluster)
     }]);
-    context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))
+
+    forget_expected_denials(&context.client().await?, context);
+    let exit = context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))?;
+    hint_at_expected_denials(&(&cluster.denied() - &context.config.expectations.denied), context);
+    Ok(exit)
 }
 
 impl Pulse {
@@ -176,7 +183,7 @@ impl Pulse {
         Self {
             alarms: state.alarms().iter().map(Cause::summary).collect(),
             causes: state.causes().iter().map(CauseRow::from).collect(),
-            unchecked: unchecked(state),
+            unchecked: state.gaps(),
             findings: findings(state),
             cluster_id: state.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
             controller: state.controller().map(|id| id.0),
@@ -202,22 +209,10 @@ impl Pulse {
                 _ => None,
             },
             ignored: state.ignored(),
+            excused: state.excused().describe(),
             margin,
         }
     }
-}
-
-fn unchecked(cluster: &ClusterState) -> Vec<String> {
-    let mut gaps = cluster.gaps();
-    if let Some(Err(gap @ UnknownReason::Denied(_))) = cluster.quorum.as_ref().map(|seen| &seen.value) {
-        gaps.push(format!("the quorum is unknown: {gap}"));
-    }
-    if let Some(Err(gap @ UnknownReason::Denied(_))) = cluster.moving.as_ref().map(|seen| &seen.value) {
-        gaps.push(format!("reassignments are unknown: {gap}"));
-    }
-    let mut minimums = cluster.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
-    gaps.extend(minimums.next().map(|gap| format!("min.insync.replicas is unknown: {gap}")));
-    gaps
 }
 
 fn findings(cluster: &ClusterState) -> Vec<PulseFinding> {

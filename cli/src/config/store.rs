@@ -3,14 +3,14 @@
 //! Changes preserve comments and order, and the file is replaced atomically. Contexts created by `kr dev` are marked
 //! with `managed_by`. `kr dev` never changes or removes other contexts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
-use kr_health::Expectations;
+use kr_health::{Data, Expectations};
 use kr_ops::error::Kind;
 use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
@@ -383,6 +383,7 @@ fn entry(item: &Item) -> Result<ContextEntry, String> {
             }
             "ignore_groups" => entry.expectations.ignored_groups = patterns(key, item)?,
             "ignore_topics" => entry.expectations.ignored_topics = patterns(key, item)?,
+            "expect_denied" => entry.expectations.denied = expected_denials(item)?,
             "max_lag" => entry.expectations.max_lag = max_lag(item)?,
             "protected" => entry.safety.protected = protected(item)?,
             "expect_cluster_id" => {
@@ -403,6 +404,14 @@ fn patterns(key: &str, item: &Item) -> Result<Vec<String>, String> {
         .as_array()
         .and_then(|array| array.iter().map(|value| value.as_str().map(str::to_owned)).collect());
     texts.ok_or_else(|| format!("`{key}` must be a list of names or patterns, such as [\"test-*\"]"))
+}
+
+fn expected_denials(item: &Item) -> Result<BTreeSet<Data>, String> {
+    let kinds =
+        item.as_array().and_then(|names| names.iter().map(|name| Data::deniable(name.as_str()?)).collect());
+    kinds.ok_or_else(|| {
+        format!("`expect_denied` must be a list with some of: {}", Data::DENIABLE.map(Data::name).join(", "))
+    })
 }
 
 fn max_lag(item: &Item) -> Result<BTreeMap<String, Duration>, String> {

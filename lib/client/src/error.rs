@@ -289,6 +289,11 @@ impl Error {
         matches!(self, Self::Security { .. } | Self::NoBroker { .. }) && self.class() == ErrorClass::Denied
     }
 
+    /// Returns true if the cluster does not support the request.
+    pub fn is_unsupported(&self) -> bool {
+        matches!(self, Self::Unsupported { .. }) || self.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
+    }
+
     /// Returns the class of the error.
     pub fn class(&self) -> ErrorClass {
         match self {

@@ -5,6 +5,7 @@ mod certificates;
 mod groups;
 mod history;
 mod nodes;
+mod offered;
 mod readiness;
 mod transactions;
 mod watch;

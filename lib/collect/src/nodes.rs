@@ -16,7 +16,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::CertificateReader;
+use crate::{CertificateReader, offered};
 
 /// Maximum time to wait for a node that may be down.
 const NODE_WAIT: Duration = Duration::from_secs(2);
@@ -112,6 +112,16 @@ impl NodeRequest {
                 Err(error) => errors.push((Data::LogDirs, format!("directories of broker {broker}"), error)),
             }
         }
+
+        if !client.options().controllers
+            && let Ok(Ok(versions)) = timeout(NODE_WAIT, client.node_versions(Route::Any)).await
+        {
+            facts.not_offered = offered::without_api(&versions);
+        }
+        let refused: Vec<_> =
+            errors.extract_if(.., |(data, _, error)| offered::is_refusal(*data, error, &facts)).collect();
+        facts.not_offered.extend(refused.into_iter().map(|(data, ..)| data));
+        facts.not_offered.extend(offered::missing_in_answers(&facts));
         (facts, errors)
     }
 

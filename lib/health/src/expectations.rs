@@ -1,6 +1,6 @@
 //! What a user expects of groups and topics. It overrides the guesses of the diagnosis about what is normal. Pure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use kr_text::shell::operand;
 use kr_text::wildcard::matches;
 
 use crate::cause::Subject;
+use crate::data::Data;
 use crate::facts::Facts;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupFinding, GroupProblem, GroupSummary, GroupVerdict, Since};
@@ -33,6 +34,8 @@ pub struct Expectations {
     pub ignored_topics: Vec<String>,
     /// Age that unread records may have, by pattern of groups. The pattern with the most fixed characters applies.
     pub max_lag: BTreeMap<String, Duration>,
+    /// Data whose denial is no failure.
+    pub denied: BTreeSet<Data>,
 }
 
 impl Expectations {

@@ -10,6 +10,7 @@ use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::throttle_keys::RATES;
 use kr_wire::ids::{NodeId, PartitionId};
 
+use crate::data::Data;
 use crate::group::GroupSummary;
 use crate::history::History;
 use crate::nodes::{NodeFacts, Settings};
@@ -20,33 +21,6 @@ use crate::transaction::BlockingTransaction;
 /// Configs of a broker with the rates of its replication throttles.
 const LEADER_RATE: &str = RATES[0];
 const FOLLOWER_RATE: &str = RATES[1];
-
-/// Kind of data that checks need.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Data {
-    /// List of all topics.
-    Topics,
-    /// Configs of topics.
-    TopicConfigs,
-    /// Configs of brokers.
-    BrokerConfigs,
-    /// Log directories.
-    LogDirs,
-    /// Certificates of brokers.
-    Certificates,
-    /// Features that each broker supports.
-    Versions,
-    /// State of the metadata quorum.
-    Quorum,
-    /// Reassignments in progress.
-    Reassignments,
-    /// List of all groups.
-    Groups,
-    /// Lag and progress of groups.
-    GroupProgress,
-    /// Open transactions.
-    Transactions,
-}
 
 /// Facts about a cluster. Collectors leave out what is too old to rely on.
 #[derive(Clone, Debug, Default)]

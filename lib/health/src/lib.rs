@@ -11,6 +11,7 @@
 mod cause;
 mod check_id;
 pub mod checks;
+mod data;
 mod diagnose;
 mod expectations;
 mod facts;
@@ -30,9 +31,10 @@ mod transaction;
 
 pub use cause::{Cause, Effects, Scope, Subject};
 pub use check_id::CheckId;
+pub use data::{Data, Excused};
 pub use diagnose::{causes_of, diagnose};
 pub use expectations::Expectations;
-pub use facts::{Data, Facts};
+pub use facts::Facts;
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
     GroupProblem, GroupSummary, GroupTimes, GroupVerdict, Habits, LagSample, MARKERS_MAX, NextRecord,

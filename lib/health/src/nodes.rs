@@ -2,10 +2,12 @@
 //!
 //! Recordings of the screen store these types, so new fields need `#[serde(skip)]`, and new variants belong at the end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
+
+use crate::data::Data;
 
 /// State of a node's process, as seen from this machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,4 +154,7 @@ pub struct NodeFacts {
     /// Certificate in the chain of each broker that expires first.
     #[serde(skip)]
     pub certificates: BTreeMap<NodeId, Certificate>,
+    /// Data that the cluster does not offer.
+    #[serde(skip)]
+    pub not_offered: BTreeSet<Data>,
 }

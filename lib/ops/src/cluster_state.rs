@@ -49,17 +49,12 @@ impl ClusterRead {
 
     fn known<T>(&mut self, section: Section, result: Result<Option<T>, Error>) -> Option<T> {
         result.unwrap_or_else(|error| {
-            let is_absent = is_unsupported(&error) || error.code() == Some(ErrorCode::SECURITY_DISABLED);
+            let is_absent = error.is_unsupported() || error.code() == Some(ErrorCode::SECURITY_DISABLED);
             let list = if is_absent { &mut self.unsupported } else { &mut self.failures };
             list.push((section, Failure::of(section.name(), &error)));
             None
         })
     }
-}
-
-/// Returns true if the cluster does not support the request.
-pub fn is_unsupported(error: &Error) -> bool {
-    matches!(error, Error::Unsupported { .. }) || error.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
 }
 
 async fn only_if<T>(

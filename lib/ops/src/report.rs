@@ -68,6 +68,11 @@ impl Failure {
         }
     }
 
+    /// Returns true if the cluster does not support the request.
+    pub fn is_unsupported(&self) -> bool {
+        self.name == ErrorCode::UNSUPPORTED_VERSION.name()
+    }
+
     /// Returns true if the change may have been made despite the failure, because no response came in time.
     pub fn is_unknown_outcome(&self) -> bool {
         [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()].contains(&self.name.as_str())

@@ -84,6 +84,13 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
     all.extend(
         cluster.gaps().iter().flat_map(|gap| wrap(theme.dim(format!("not checked: {gap}")), area.width, 2)),
     );
+    all.extend(
+        cluster
+            .excused()
+            .describe()
+            .into_iter()
+            .flat_map(|sentence| wrap(theme.dim(sentence), area.width, 2)),
+    );
     if !causes.is_empty() {
         all.extend(cluster.ignored().map(|ignored| theme.line(ignored, Tone::Dim)));
     }

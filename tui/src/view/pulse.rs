@@ -1,6 +1,7 @@
 //! Overview page with health, quorum, brokers, groups and the worst partitions.
 
 use kr_health::Cause;
+use kr_health::Data;
 use kr_monitor::format;
 use kr_monitor::snapshot::{HiddenLists, Time};
 use kr_monitor::state::ClusterState;
@@ -313,10 +314,18 @@ fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         return list::draw(frame, model, Pane::new(theme, title).note(age(model, None)), area);
     }
     let inner = Pane::new(theme, "Worst partitions").draw(frame, area);
+    let excused = cluster.excused();
     let mut lines = vec![match overview::doubt(cluster) {
         Some(doubt) => theme.line(doubt, if cluster.topics_as_of.is_some() { Tone::Warn } else { Tone::Dim }),
+        None if excused.contains(Data::Replicas) => theme.line("none: all partitions are online", Tone::Good),
         None => theme.line("none: all partitions are online and in sync", Tone::Good),
     }];
-    lines.extend(cluster.gaps().into_iter().flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)));
+    lines.extend(
+        cluster
+            .gaps()
+            .into_iter()
+            .chain(excused.describe())
+            .flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)),
+    );
     paragraph(frame, theme, inner, lines, 0);
 }

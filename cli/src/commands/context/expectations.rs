@@ -1,8 +1,9 @@
-//! Options of `kr context add` and `kr context edit` that say what to expect of groups and topics.
+//! Options of `kr context add` and `kr context edit` that say what to expect of groups, topics and rights.
 
 use std::time::Duration;
 
 use clap::Args;
+use kr_health::Data;
 use kr_text::duration::{parse_with_unit, show_duration};
 use toml_edit::{Array, InlineTable, Item, TableLike, value};
 
@@ -18,6 +19,9 @@ pub struct ExpectationArgs {
     /// Age that the unread records of these groups may have, such as billing=5m or '*=1h'
     #[arg(long, value_name = "PATTERN=DURATION", value_parser = parse_limit)]
     max_lag: Vec<(String, Duration)>,
+    /// Do not fail the diagnosis if the cluster denies this data
+    #[arg(long, value_name = "DATA", value_delimiter = ',', value_parser = Data::DENIABLE.map(Data::name))]
+    expect_denied: Vec<String>,
 }
 
 fn parse_limit(text: &str) -> Result<(String, Duration), String> {
@@ -31,6 +35,7 @@ impl ExpectationArgs {
     pub(super) fn enter(&self, table: &mut dyn TableLike) {
         add_patterns(table, "ignore_groups", &self.ignore_group);
         add_patterns(table, "ignore_topics", &self.ignore_topic);
+        add_patterns(table, "expect_denied", &self.expect_denied);
 
         for (pattern, allowed) in &self.max_lag {
             let limits = table.entry("max_lag").or_insert_with(|| Item::Value(InlineTable::new().into()));

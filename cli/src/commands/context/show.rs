@@ -41,6 +41,8 @@ struct ContextDescription {
     ignore_topics: Vec<String>,
     /// Age that unread records may have, by pattern of groups.
     max_lag: BTreeMap<String, String>,
+    /// Data whose denial does not fail the diagnosis.
+    expect_denied: Vec<String>,
 }
 
 impl ContextDescription {
@@ -62,6 +64,7 @@ impl ContextDescription {
             file: entry.file.display().to_string(),
             ignore_groups: entry.expectations.ignored_groups.clone(),
             ignore_topics: entry.expectations.ignored_topics.clone(),
+            expect_denied: entry.expectations.denied.iter().map(|data| data.name().to_owned()).collect(),
             max_lag: entry
                 .expectations
                 .max_lag
@@ -97,6 +100,7 @@ impl Item for ContextDescription {
                 ("Ignored groups", &item.ignore_groups),
                 ("Ignored topics", &item.ignore_topics),
                 ("Max lag", &limits),
+                ("Expected denials", &item.expect_denied),
             ] {
                 if !values.is_empty() {
                     fields.push((label, values.join(", ")));

@@ -18,6 +18,7 @@ use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::rows::cause::CauseRow;
 use crate::severity::severity_parser;
+use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
 
 const EXAMPLES: &str = "Examples:
   kr doctor
@@ -57,12 +58,18 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         wanted.retain(|check| checks::is_of_quorum(check));
     }
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
-    let Reading { mut facts, gaps } =
-        Reading::of(&client, &Wanted { data, all_configs: true, ..Wanted::default() }).await?;
+    let expected_denials = context.config.expectations.denied.clone();
+    let Reading { mut facts, gaps, excused } =
+        Reading::of(&client, &Wanted { data, all_configs: true, expected_denials, topics: None }).await?;
+    forget_expected_denials(&client, context);
     let ignored = context.config.expectations.apply(&mut facts);
 
     let findings = checks::run(&facts, &wanted);
-    let (skipped, failures) = gaps.skipped(&wanted);
+    let (mut skipped, failures) = gaps.skipped(&wanted);
+    let impossible =
+        wanted.iter().filter(|check| check.rule.needs.iter().any(|data| excused.contains(*data)));
+    skipped.extend(impossible.map(|check| check.id));
+
     let mut causes = diagnose(&facts);
     causes.retain(|cause| args.only.is_empty() || findings.iter().any(|finding| explains(cause, finding)));
     let worst = findings.iter().map(Finding::severity).max();
@@ -73,18 +80,21 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         Format::Prometheus => {
             _ = context.show_with_metrics(&report, || metrics(&client, &wanted, &findings, &skipped))?
         }
-        _ => show(args, report, causes.iter().map(CauseRow::from).collect(), context)?,
+        _ => show(
+            args,
+            report,
+            DoctorSummary {
+                causes: causes.iter().map(CauseRow::from).collect(),
+                excused: excused.describe(),
+            },
+            context,
+        )?,
     }
 
+    hint_at_expected_denials(&gaps.denied(), context);
+    excused.describe().iter().for_each(|sentence| context.note(sentence));
     let ignored = ignored.map(|ignored| format!("; {ignored}")).unwrap_or_default();
-    let result = match (findings.len(), skipped.len()) {
-        (0, 0) if causes.iter().any(Cause::is_alarm) => "no check fails".to_owned(),
-        (0, 0) => "no problems found".to_owned(),
-        (found, 0) => counted(found, "finding"),
-        (found, skipped) => {
-            format!("{}, {} skipped or incomplete", counted(found, "finding"), counted(skipped, "check"))
-        }
-    };
+    let result = describe_result(&findings, &skipped, &causes);
     context.note(&format!(
         "{} over {} and {}: {result}{ignored}",
         counted(wanted.len(), "check"),
@@ -100,6 +110,17 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note("the checks fail until every broker is back");
     }
     Ok(Exit::CONDITION)
+}
+
+fn describe_result(findings: &[Finding], skipped: &BTreeSet<CheckId>, causes: &[Cause]) -> String {
+    match (findings.len(), skipped.len()) {
+        (0, 0) if causes.iter().any(Cause::is_alarm) => "no check fails".to_owned(),
+        (0, 0) => "no problems found".to_owned(),
+        (found, 0) => counted(found, "finding"),
+        (found, skipped) => {
+            format!("{}, {} skipped or incomplete", counted(found, "finding"), counted(skipped, "check"))
+        }
+    }
 }
 
 /// Returns the checks with these ids, ignoring case, or all checks without ids.
@@ -123,17 +144,21 @@ fn explains(cause: &Cause, finding: &Finding) -> bool {
 fn show(
     args: &DoctorArgs,
     report: Report<FindingRow>,
-    causes: Vec<CauseRow>,
+    summary: DoctorSummary,
     context: &mut Context,
 ) -> Result<(), CliError> {
     let view = &context.view;
     let is_plain =
         view.format == Format::Table && view.columns.is_empty() && view.sort.is_none() && !view.no_headers;
-    if is_plain && !args.all && args.only.is_empty() && !(causes.is_empty() && report.items.is_empty()) {
-        let overview = Overview { causes, findings: report.items };
+    if is_plain
+        && !args.all
+        && args.only.is_empty()
+        && !(summary.causes.is_empty() && report.items.is_empty())
+    {
+        let overview = Overview { causes: summary.causes, findings: report.items };
         return context.show(&Report { failures: report.failures, ..Report::of(vec![overview]) }).map(drop);
     }
-    let mut summary = serde_json::to_value(DoctorSummary { causes }).map_err(CliError::json)?;
+    let mut summary = serde_json::to_value(summary).map_err(CliError::json)?;
     context.hint_target().in_item(&mut summary);
     context.show_with_summary(&report, &summary)
 }

@@ -66,6 +66,8 @@ pub struct FindingRow {
 pub(super) struct DoctorSummary {
     /// Causes, the most urgent first.
     pub(super) causes: Vec<CauseRow>,
+    /// Data that is not checked, because the cluster does not offer it or the context expects its denial.
+    pub(super) excused: Vec<String>,
 }
 
 impl FindingRow {

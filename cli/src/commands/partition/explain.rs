@@ -110,7 +110,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if !named.partitions.is_empty() {
         let silent = &silence.brokers;
         let topics = named.topics.iter().map(|topic| topic.name.clone()).collect();
-        let Reading { facts, gaps } =
+        let Reading { facts, gaps, .. } =
             Reading::of(&client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
         if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
             context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));

@@ -1,5 +1,6 @@
 //! Metrics of `kr pulse -o prometheus` and `kr pulse --listen`.
 
+use kr_health::Data;
 use kr_health::nodes::{Disk, NodeFacts};
 use kr_health::{GroupSummary, TopicLag};
 use kr_monitor::snapshot::UnknownReason;
@@ -19,7 +20,7 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         None => true,
     } || state.is_quorum_lost();
     let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || broker.was_asked && !broker.silent);
-    let sees_all = state.diagnosis.hidden.topics.is_none();
+    let sees_all = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
     let is_exact = sees_all && all_answer && !has_no_controller;
     let is_complete =
         is_exact && state.groups.is_some() && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;

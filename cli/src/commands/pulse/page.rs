@@ -80,14 +80,14 @@ impl Pulse {
 
     /// Writes what the alarms do not cover.
     fn write_limits(&self, page: &mut Page) {
-        if !self.unchecked.is_empty() || self.ignored.is_some() {
+        if !self.unchecked.is_empty() || self.ignored.is_some() || !self.excused.is_empty() {
             page.gap();
         }
         for gap in &self.unchecked {
             page.line(&format!("not checked: {gap}"));
         }
-        if let Some(ignored) = &self.ignored {
-            page.line(ignored);
+        for sentence in self.excused.iter().chain(&self.ignored) {
+            page.line(sentence);
         }
     }
 

@@ -97,16 +97,18 @@ impl Client {
         });
         let build = |_| DescribeLogDirsRequest::default().with_topics(topics.clone());
         let check = |response: &kr_wire::messages::DescribeLogDirsResponse| {
-            check_code(what.clone(), response.error_code, None)?;
-            // Before version 3, a denied request gets no error code and no directories.
-            let denied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0;
-            check_code(what.clone(), if response.results.is_empty() { denied } else { 0 }, None)
+            check_code(what.clone(), response.error_code, None)
         };
         // The short request comes first, so that its timeout does not include the long one.
         let identity = async { Ok(self.check_identity(broker).await) };
         let (identity, answer) =
             tokio::try_join!(biased; identity, self.request(Route::Broker(broker), &what, build, check))?;
         identity?;
+        // Before version 3, a denied request gets no error code and no directories.
+        if answer.version < 3 && answer.response.results.is_empty() {
+            check_code(what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0, None)?;
+        }
+
         let dir = |result: kr_wire::messages::describe_log_dirs_response::DescribeLogDirsResult| {
             let path = result.log_dir.as_str().to_owned();
             let failure =

@@ -9,7 +9,8 @@ use kr_wire::ids::NodeId;
 use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::check_id::CheckId;
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::Disk;
 use crate::symptoms::brokers::of_dirs;
@@ -28,7 +29,7 @@ pub(crate) const FULL: Check = Check {
     title: "log directory is nearly full",
     fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
     rule: Rule {
-        needs: &[Data::LogDirs],
+        needs: &[Data::LogDirs, Data::DiskSpace],
         judge: |facts| of_dirs(facts, |dir| usage(dir, FULL_PERCENT..=100)),
     },
 };
@@ -39,7 +40,7 @@ pub(crate) const FILLING: Check = Check {
     title: "log directory is filling up",
     fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",
     rule: Rule {
-        needs: &[Data::LogDirs],
+        needs: &[Data::LogDirs, Data::DiskSpace],
         judge: |facts| of_dirs(facts, |dir| usage(dir, FILLING_PERCENT..FULL_PERCENT)),
     },
 };

@@ -8,7 +8,8 @@ use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
 use crate::check_id::CheckId;
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::nodes::Disk;
 use crate::target::Target;
 

@@ -3,7 +3,8 @@
 use kr_kafka::finding;
 
 use crate::check_id::CheckId;
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::target::Target;
 
 /// Input and evaluation of a check.

@@ -4,7 +4,8 @@ use kr_kafka::finding::Severity;
 
 use super::check::{Check, Rule, Symptom};
 use crate::check_id::CheckId;
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::target::Target;
 

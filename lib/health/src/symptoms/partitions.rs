@@ -12,7 +12,8 @@ use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
@@ -32,7 +33,7 @@ pub const CHECKS: &[Check] = &[
         title: "fewer replicas in sync than min.insync.replicas",
         fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
         rule: Rule {
-            needs: &[Data::Topics, Data::TopicConfigs],
+            needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
                     p.leader.is_some() && f.replication(t, p).is_under_min(f.min_isr(t)) == Some(true)
@@ -47,7 +48,7 @@ pub const CHECKS: &[Check] = &[
         title: "in-sync replicas are at min.insync.replicas",
         fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
         rule: Rule {
-            needs: &[Data::Topics, Data::TopicConfigs],
+            needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
                     let replication = f.replication(t, p);
@@ -65,7 +66,7 @@ pub const CHECKS: &[Check] = &[
         title: "under-replicated partition",
         fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
         rule: Rule {
-            needs: &[Data::Topics],
+            needs: &[Data::Topics, Data::Replicas],
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
                     p.leader.is_some() && f.replication(t, p).is_under_replicated()
@@ -80,7 +81,7 @@ pub const CHECKS: &[Check] = &[
         title: "topic with one replica",
         fix: "losing one disk loses its records; add replicas with `kr topic set-rf TOPIC N`",
         rule: Rule {
-            needs: &[Data::Topics],
+            needs: &[Data::Topics, Data::Replicas],
             judge: |facts| of_topics(facts, |f, t| factor(f, t) == Some(1) && f.in_service().count() > 1),
         },
     },
@@ -90,7 +91,7 @@ pub const CHECKS: &[Check] = &[
         title: "fewer replicas than min.insync.replicas",
         fix: "acks=all gives fewer copies than intended, and is rejected before Kafka 3.7; increase the replication factor",
         rule: Rule {
-            needs: &[Data::Topics, Data::TopicConfigs],
+            needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| of_topics(facts, |f, t| factor(f, t) < min_isr(f, t)),
         },
     },
@@ -100,7 +101,7 @@ pub const CHECKS: &[Check] = &[
         title: "replication factor equals min.insync.replicas",
         fix: "restarting any broker stops producers with acks=all; increase the replication factor",
         rule: Rule {
-            needs: &[Data::Topics, Data::TopicConfigs],
+            needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| of_topics(facts, |f, t| factor(f, t) > Some(1) && factor(f, t) == min_isr(f, t)),
         },
     },
@@ -110,7 +111,7 @@ pub const CHECKS: &[Check] = &[
         title: "min.insync.replicas=1 with several replicas",
         fix: "acks=all then guarantees a single copy; run `kr topic config set TOPIC min.insync.replicas=2`",
         rule: Rule {
-            needs: &[Data::Topics, Data::TopicConfigs],
+            needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| of_topics(facts, |f, t| factor(f, t) >= Some(3) && min_isr(f, t) == Some(1)),
         },
     },
@@ -119,14 +120,14 @@ pub const CHECKS: &[Check] = &[
         severity: Severity::Warning,
         title: "all replicas in one rack",
         fix: "spread them over racks with `kr reassign plan racks`",
-        rule: Rule { needs: &[Data::Topics], judge: one_rack },
+        rule: Rule { needs: &[Data::Topics, Data::Replicas], judge: one_rack },
     },
     Check {
         id: CheckId::LeadersNotPreferred,
         severity: Severity::Information,
         title: "partitions not led by their preferred leader",
         fix: "run `kr partition leaders elect --preferred --all`",
-        rule: Rule { needs: &[Data::Topics], judge: leaders_not_preferred },
+        rule: Rule { needs: &[Data::Topics, Data::Replicas], judge: leaders_not_preferred },
     },
     Check {
         id: CheckId::LeaderSkew,
@@ -134,7 +135,7 @@ pub const CHECKS: &[Check] = &[
         title: "broker leads many more partitions than others",
         fix: "balance the leaders with `kr reassign plan leaders`",
         rule: Rule {
-            needs: &[Data::Topics],
+            needs: &[Data::Topics, Data::Replicas],
             judge: |facts| skew(facts, |_, p| p.leader.into_iter().collect(), "leads"),
         },
     },
@@ -144,7 +145,7 @@ pub const CHECKS: &[Check] = &[
         title: "broker has many more replicas than others",
         fix: "balance the replicas with `kr reassign plan rebalance`",
         rule: Rule {
-            needs: &[Data::Topics],
+            needs: &[Data::Topics, Data::Replicas],
             judge: |facts| skew(facts, |t, p| facts.target_replicas(t, p), "holds"),
         },
     },
@@ -153,14 +154,14 @@ pub const CHECKS: &[Check] = &[
         severity: Severity::Error,
         title: "replicas on a broker that is not part of the cluster",
         fix: "bring that broker back, or replace it; `kr explain ID` says how",
-        rule: Rule { needs: &[Data::Topics], judge: replicas_on_unknown_brokers },
+        rule: Rule { needs: &[Data::Topics, Data::Replicas], judge: replicas_on_unknown_brokers },
     },
     Check {
         id: CheckId::UnevenReplicas,
         severity: Severity::Warning,
         title: "partitions of a topic have different numbers of replicas",
         fix: "some tolerate fewer failures than others; give all the same number with `kr topic set-rf TOPIC N`",
-        rule: Rule { needs: &[Data::Topics], judge: uneven_replicas },
+        rule: Rule { needs: &[Data::Topics, Data::Replicas], judge: uneven_replicas },
     },
 ];
 

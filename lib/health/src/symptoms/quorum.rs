@@ -11,7 +11,8 @@ use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::nodes::QuorumView;
 
 /// Maximum difference between clocks in milliseconds. A larger one affects leases and timestamps.

@@ -7,7 +7,8 @@ use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
 use crate::check_id::CheckId;
-use crate::facts::{Data, Facts};
+use crate::data::Data;
+use crate::facts::Facts;
 use crate::target::Target;
 
 /// Configs that should be equal on all brokers, because clients depend on the broker that responds.

@@ -29,8 +29,7 @@ pub fn chain(error: &Error) -> Arc<str> {
 pub fn gap(error: &Error) -> UnknownReason {
     let text = chain(error);
     match error {
-        Error::Unsupported { .. } => UnknownReason::Unsupported(text),
-        _ if error.code() == Some(ErrorCode::UNSUPPORTED_VERSION) => UnknownReason::Unsupported(text),
+        _ if error.is_unsupported() => UnknownReason::Unsupported(text),
         // Unlike a missing right, this is no answer of the cluster, and ends with the next login.
         _ if error.is_failed_login() => UnknownReason::Unreachable(text),
         _ => match error.class() {
@@ -207,7 +206,7 @@ pub fn topic_config(topic: &Arc<str>, entries: Result<Vec<ConfigEntry>, Error>) 
             (entry.name.into(), value.map(Arc::from))
         })
         .collect();
-    let missing = || UnknownReason::Failed("the broker does not report min.insync.replicas".into());
+    let missing = || UnknownReason::Unsupported("the broker does not report min.insync.replicas".into());
     TopicConfig { topic: Arc::clone(topic), min_isr: min_isr.ok_or_else(missing), overrides }
 }
 

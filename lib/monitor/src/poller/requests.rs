@@ -44,7 +44,7 @@ pub async fn quorum(
 ) -> Result<Known<kr_client::admin::QuorumStatus>, Error> {
     match hedge.ask(healthy, |route| client.describe_quorum_now(route)).await {
         Ok(status) => Ok(Ok(status)),
-        Err(Error::Unsupported { .. }) => Ok(Err(UnknownReason::Unsupported(NO_QUORUM.into()))),
+        Err(error) if error.is_unsupported() => Ok(Err(UnknownReason::Unsupported(NO_QUORUM.into()))),
         Err(error) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
             Ok(Err(convert::gap(&error)))
         }

@@ -1,25 +1,103 @@
 //! Parts of the cluster that could not be examined.
 
+use std::collections::BTreeSet;
+
 use kr_health::GroupVerdict::{CaughtUp, Empty, Measuring, Working};
+use kr_health::{Data, Excused};
 
 use super::ClusterState;
 use super::diagnosis::{Diagnosis, GroupOverview};
 use crate::format::counted;
+use crate::snapshot::{Known, UnknownReason};
+
+/// Data that could not be read.
+struct Gap {
+    data: Data,
+    reason: UnknownReason,
+    /// Words before the reason.
+    effect: &'static str,
+}
+
+impl Gap {
+    fn describe(&self) -> String {
+        format!("{}{}", self.effect, self.reason)
+    }
+
+    fn is_denial(&self) -> bool {
+        matches!(self.reason, UnknownReason::Denied(_))
+    }
+}
 
 impl ClusterState {
-    /// Returns a sentence for each reason why alarms may be missing.
+    /// Returns a sentence for each reason why alarms may be missing, except those that are [`Self::excused`].
     pub fn gaps(&self) -> Vec<String> {
+        let open = self.all_gaps().into_iter().filter(|gap| !self.is_excused(gap.data, &gap.reason));
+        let undescribed = self.diagnosis.undescribed.values();
+        let excused_groups =
+            undescribed.filter(|reason| self.is_excused(Data::GroupProgress, reason)).count();
+        let of_groups = if self.unmeasured_groups() > excused_groups { self.group_gap() } else { None };
+        open.map(|gap| gap.describe()).chain(of_groups).collect()
+    }
+
+    /// Returns the data that the cluster does not offer, or denies as the context expects.
+    pub fn excused(&self) -> Excused {
+        let mut not_offered =
+            self.watched.nodes.as_ref().map(|seen| seen.value.0.not_offered.clone()).unwrap_or_default();
+        if self.counts.partitions > 0 && self.is_counted && self.loads.values().all(|load| load.replicas == 0)
+        {
+            not_offered.insert(Data::Replicas);
+        }
+        Excused { not_offered, denied: &self.denied() & &self.unrecorded.expectations.denied }
+    }
+
+    /// Returns the data that was denied.
+    pub fn denied(&self) -> BTreeSet<Data> {
+        let mut denied: BTreeSet<Data> =
+            self.all_gaps().into_iter().filter(Gap::is_denial).map(|gap| gap.data).collect();
+        if self.diagnosis.undescribed.values().any(|reason| matches!(reason, UnknownReason::Denied(_))) {
+            denied.insert(Data::GroupProgress);
+        }
+        denied
+    }
+
+    fn is_excused(&self, data: Data, reason: &UnknownReason) -> bool {
+        match reason {
+            UnknownReason::Unsupported(_) => true,
+            UnknownReason::Denied(_) => self.unrecorded.expectations.denied.contains(&data),
+            UnknownReason::NotAsked | UnknownReason::Unreachable(_) | UnknownReason::Failed(_) => false,
+        }
+    }
+
+    fn all_gaps(&self) -> Vec<Gap> {
         let Diagnosis { hidden, transactions, rebalances, .. } = &*self.diagnosis;
-        let hidden = [&hidden.topics, &hidden.groups].into_iter().flatten().map(ToString::to_string);
-        let searches = [
-            ("hanging transactions", transactions.gap.as_ref()),
-            ("stuck rebalances", rebalances.gap.as_ref()),
-            ("groups", self.groups.as_ref().and_then(|seen| seen.value.1.first())),
-            ("failed disks", self.watched.nodes.as_ref().and_then(|seen| seen.value.1.as_ref())),
+        let groups = self.groups.as_ref().and_then(|seen| seen.value.1.first().cloned());
+        let disks = self.watched.nodes.as_ref().and_then(|seen| seen.value.1.clone());
+        let mut minimums = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
+        let minimum = minimums.find(|reason| **reason != UnknownReason::NotAsked).cloned();
+
+        let reasons = [
+            (Data::Topics, "", hidden.topics.clone().map(UnknownReason::Denied)),
+            (Data::Groups, "", hidden.groups.clone().map(UnknownReason::Denied)),
+            (Data::Transactions, "hanging transactions may be missing: ", transactions.gap.clone()),
+            (Data::GroupProgress, "stuck rebalances may be missing: ", rebalances.gap.clone()),
+            (Data::Groups, "groups may be missing: ", groups),
+            (Data::LogDirs, "failed disks may be missing: ", disks),
+            (
+                Data::Quorum,
+                "the quorum is unknown: ",
+                self.quorum.as_ref().and_then(|seen| denial(&seen.value)),
+            ),
+            (
+                Data::Reassignments,
+                "reassignments are unknown: ",
+                self.moving.as_ref().and_then(|seen| denial(&seen.value)),
+            ),
+            (Data::TopicConfigs, "min.insync.replicas is unknown: ", minimum),
         ];
-        let unknown =
-            searches.into_iter().filter_map(|(what, gap)| Some(format!("{what} may be missing: {}", gap?)));
-        hidden.chain(unknown).chain(self.group_gap()).collect()
+        reasons
+            .into_iter()
+            .filter_map(|(data, effect, reason)| Some(Gap { data, reason: reason?, effect }))
+            .collect()
     }
 
     /// Returns the number of listed groups without a current measurement.
@@ -61,4 +139,9 @@ impl ClusterState {
             self.diagnosis.undescribed.values().next().map_or(" yet".to_owned(), |why| format!(": {why}"));
         Some(format!("{groups} not measured{why}"))
     }
+}
+
+/// Returns the reason if a value was denied. Other failures of the controller are alarms of their own.
+fn denial<T>(value: &Known<T>) -> Option<UnknownReason> {
+    value.as_ref().err().filter(|reason| matches!(reason, UnknownReason::Denied(_))).cloned()
 }

@@ -15,7 +15,6 @@ use self::compared_cluster::{
     ComparedCluster, ObjectValues, Objects, Section, SectionContent, confirm_absent,
 };
 use crate::cluster::unconfirmed::outdated;
-use crate::cluster_state::is_unsupported;
 use crate::observer::Observer;
 use crate::report::{Failure, Report};
 
@@ -87,7 +86,7 @@ pub async fn compare_clusters(
                     }));
                     seen.push(content);
                 }
-                Err(error) if selected.is_empty() && is_unsupported(&error) => {
+                Err(error) if selected.is_empty() && error.is_unsupported() => {
                     observer.note(format!("{} were not compared: {name}: {error}", section.name()));
                 }
                 Err(error) => {

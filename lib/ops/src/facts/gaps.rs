@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Client;
 use kr_client::admin::Listing;
 use kr_health::checks::Check;
-use kr_health::{CheckId, Data};
+use kr_health::{CheckId, Data, Excused};
 use kr_text::list::comma_separated;
 
+use crate::error::Kind;
 use crate::report::{Failure, hidden_failure};
 
 /// Failures to read data. Those with the same data and the same error are counted, because there may be one per topic.
@@ -32,6 +33,30 @@ impl Gaps {
         for (kind, (failure, count)) in other.0 {
             self.0.entry(kind).or_insert((failure, 0)).1 += count;
         }
+    }
+
+    /// Removes the failures that nobody has to fix, and returns their data.
+    pub(super) fn excuse(&mut self, expected_denials: &BTreeSet<Data>) -> Excused {
+        let mut excused = Excused::default();
+        self.0.retain(|(data, _), (failure, _)| {
+            if failure.is_unsupported() {
+                excused.not_offered.extend(data);
+                false
+            } else if failure.kind == Kind::Denied && data.iter().all(|data| expected_denials.contains(data))
+            {
+                excused.denied.extend(data);
+                false
+            } else {
+                true
+            }
+        });
+        excused
+    }
+
+    /// Returns the data that was denied.
+    pub fn denied(&self) -> BTreeSet<Data> {
+        let denials = self.0.iter().filter(|(_, (failure, _))| failure.kind == Kind::Denied);
+        denials.flat_map(|((data, _), _)| data).copied().collect()
     }
 
     /// Returns the data that is incomplete.

@@ -15,7 +15,7 @@ use kr_collect::{GroupSurvey, NodeRequest};
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{Data, Facts, History};
+use kr_health::{Data, Excused, Facts, History};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -48,6 +48,8 @@ pub struct Wanted {
     pub all_configs: bool,
     /// Topics that the command is about; `None` for all.
     pub topics: Option<BTreeSet<String>>,
+    /// Data whose denial is no gap.
+    pub expected_denials: BTreeSet<Data>,
 }
 
 impl Wanted {
@@ -59,7 +61,9 @@ impl Wanted {
                 Topics,
                 TopicConfigs,
                 BrokerConfigs,
+                Replicas,
                 LogDirs,
+                DiskSpace,
                 Certificates,
                 Quorum,
                 Reassignments,
@@ -78,6 +82,8 @@ pub struct Reading {
     pub facts: Facts,
     /// Data that could not be read.
     pub gaps: Gaps,
+    /// Wanted data that is missing without being a gap.
+    pub excused: Excused,
 }
 
 impl Reading {
@@ -95,7 +101,20 @@ impl Reading {
             Box::pin(reading.read_from_brokers(client, wanted)).await?;
         }
         reading.facts.unknown = reading.gaps.data();
+        reading.excuse(wanted);
         Ok(reading)
+    }
+
+    fn excuse(&mut self, wanted: &Wanted) {
+        let mut excused = self.gaps.excuse(&wanted.expected_denials);
+        excused.not_offered.extend(&self.facts.nodes.not_offered);
+        if self.facts.partitions().any(|(_, partition)| partition.hides_replicas()) {
+            excused.not_offered.insert(Data::Replicas);
+        }
+
+        excused.not_offered.retain(|data| wanted.data.contains(data));
+        excused.denied.retain(|data| wanted.data.contains(data));
+        self.excused = excused;
     }
 
     async fn read_from_brokers(&mut self, client: &Client, wanted: &Wanted) -> Result<(), OpsError> {
@@ -146,7 +165,7 @@ impl Reading {
         match quorum {
             Ok(Ok(quorum)) => self.facts.quorum = Some(quorum),
             Ok(Err(Error::Unsupported { .. })) => {}
-            Ok(Err(error)) if error.class() == ErrorClass::Denied => {
+            Ok(Err(error)) if error.class() == ErrorClass::Denied || error.is_unsupported() => {
                 self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
             }
             Ok(Err(error)) => self.facts.silent_quorum = Some(with_causes(&error)),

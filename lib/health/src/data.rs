@@ -1,0 +1,87 @@
+//! Kinds of data about a cluster, and those that are missing for a reason that nobody has to fix.
+
+use std::collections::BTreeSet;
+
+kr_text::named_enum! {
+    /// Kind of data that checks need.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Data {
+        /// List of all topics.
+        Topics = "topics",
+        /// Replicas and ISRs of their partitions.
+        Replicas = "replicas",
+        /// Configs of topics.
+        TopicConfigs = "topic-configs",
+        /// Configs of brokers.
+        BrokerConfigs = "broker-configs",
+        /// Log directories.
+        LogDirs = "disks",
+        /// Size and free space of their volumes.
+        DiskSpace = "disk-space",
+        /// Certificates of brokers.
+        Certificates = "certificates",
+        /// Features that each broker supports.
+        Versions = "features",
+        /// State of the metadata quorum.
+        Quorum = "quorum",
+        /// Reassignments in progress.
+        Reassignments = "reassignments",
+        /// List of all groups.
+        Groups = "groups",
+        /// Lag and progress of groups.
+        GroupProgress = "lag",
+        /// Open transactions.
+        Transactions = "transactions",
+    }
+    /// Returns the name in output and in contexts.
+    pub fn name;
+}
+
+impl Data {
+    /// Kinds that need a right.
+    pub const DENIABLE: [Self; 9] = [
+        Self::Topics,
+        Self::TopicConfigs,
+        Self::BrokerConfigs,
+        Self::LogDirs,
+        Self::Quorum,
+        Self::Reassignments,
+        Self::Groups,
+        Self::GroupProgress,
+        Self::Transactions,
+    ];
+
+    /// Returns the kind with this name, if it needs a right.
+    pub fn deniable(name: &str) -> Option<Self> {
+        Self::DENIABLE.into_iter().find(|data| data.name() == name)
+    }
+}
+
+/// Data that is not checked, although the result counts as complete.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Excused {
+    /// Data that the cluster does not offer to anyone.
+    pub not_offered: BTreeSet<Data>,
+    /// Data that is denied, as the context expects.
+    pub denied: BTreeSet<Data>,
+}
+
+impl Excused {
+    /// Returns true if this kind of data is not checked.
+    pub fn contains(&self, data: Data) -> bool {
+        self.not_offered.contains(&data) || self.denied.contains(&data)
+    }
+
+    /// Returns a sentence for each reason.
+    pub fn describe(&self) -> Vec<String> {
+        let reasons = [
+            ("not offered by this cluster", &self.not_offered),
+            ("denied, as the context expects", &self.denied),
+        ];
+        let sentence = |(reason, data): (&str, &BTreeSet<Data>)| {
+            let names: Vec<&str> = data.iter().map(|data| data.name()).collect();
+            format!("{reason}: {}", names.join(", "))
+        };
+        reasons.into_iter().filter(|(_, data)| !data.is_empty()).map(sentence).collect()
+    }
+}
