@@ -1,6 +1,7 @@
 //! Finds the problems of a group by comparing observations of it. Each finding has its evidence. Pure.
 
 use kr_text::count::counted;
+use kr_text::shell::option;
 
 use crate::group::finding::{FindingId, GroupFinding, names, note};
 use crate::group::progress::{commits_rarely, left_behind};
@@ -120,11 +121,18 @@ fn hidden_topics(case: &GroupEvidence) -> Option<GroupFinding> {
 
 fn abandoned_topics(case: &GroupEvidence) -> Option<GroupFinding> {
     let topics: Vec<String> = case.abandoned_topics().into_iter().map(str::to_owned).collect();
+    let selection: Vec<String> = topics.iter().map(|topic| option("--topic", topic)).collect();
+    let advice = format!(
+        "their lag counts until you delete the offsets: `kr offset delete {} {}`",
+        case.operand(),
+        selection.join(" ")
+    );
+
     note(
         FindingId::AbandonedTopics,
         format!("the group no longer reads {}", counted(topics.len(), "topic")),
         topics,
-        "their lag counts until you delete the offsets with `kr offset delete GROUP --topic TOPIC`",
+        advice,
     )
 }
 

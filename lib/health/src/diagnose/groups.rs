@@ -69,6 +69,7 @@ fn add_to_effects(
             patient.kind == Some(CauseKind::BlockedGroup)
                 && patient.stalled.iter().any(|at| cause.scope.has(at))
         }
+        CauseKind::BrokerCutOff if is_left_with_old_leader(cause, topics, patient) => true,
         _ => broken.iter().any(|at| cause.scope.has(at)),
     };
 
@@ -79,6 +80,19 @@ fn add_to_effects(
         is_blocked = true;
     }
     is_blocked
+}
+
+/// Returns true if a group stands still only in partitions that a cut-off broker used to lead. That broker does not know
+/// that it was replaced, so its consumers stay with it and get no new records.
+fn is_left_with_old_leader(cause: &Cause, topics: &BTreeMap<&str, &Topic>, patient: &Patient<'_>) -> bool {
+    let was_its_own = |at: &TopicPartition| {
+        let partition = topics.get(&*at.topic).and_then(|topic| topic.partition(at.partition));
+        let preferred = partition.and_then(|partition| partition.replicas.first());
+        preferred.is_some_and(|id| cause.scope.nodes.contains(id))
+    };
+    patient.kind == Some(CauseKind::StuckGroup)
+        && !patient.stalled.is_empty()
+        && patient.stalled.iter().all(was_its_own)
 }
 
 /// Returns the partitions in which a group makes no progress, or else those of the topics whose lag could not be read.

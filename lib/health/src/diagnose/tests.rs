@@ -65,6 +65,18 @@ fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
 }
 
 #[test]
+fn group_that_stalls_where_a_cut_off_broker_led_is_its_effect() {
+    let kinds = |broker: i32| {
+        let mut facts = Facts { groups: vec![group(StuckGroup).into()], ..healthy() };
+        fence(&mut facts, broker, Process::Running);
+        diagnose(&facts).iter().map(|cause| cause.kind).collect::<Vec<_>>()
+    };
+
+    assert_eq!(kinds(1), [BrokerCutOff], "it led the stalled partition");
+    assert_eq!(kinds(3), [BrokerCutOff, StuckGroup]);
+}
+
+#[test]
 fn group_is_blamed_only_if_it_can_read_and_commit() {
     let after_failure = |stage: fn(&mut Facts)| {
         let mut facts = Facts { groups: vec![group(StuckGroup).into()], ..healthy() };

@@ -116,6 +116,8 @@ pub struct GroupTimes {
     pub churn: Churn,
     /// Latest time at which records are known to have arrived in the consumed partitions.
     pub written_ms: Option<i64>,
+    /// Latest time at which a committed offset was seen before the start of its log.
+    pub lost_ms: Option<i64>,
     /// Times of each consumed partition.
     pub partitions: BTreeMap<TopicPartition, PartitionTimes>,
 }
@@ -152,6 +154,7 @@ impl GroupTimes {
             state: state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             written_ms: previous.and_then(|previous| written_ms(previous, now)),
+            lost_ms: previous.and_then(lost_ms),
             partitions: now.positions.iter().map(partition).collect(),
         }
     }
@@ -162,6 +165,13 @@ fn written_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64
         previous.log(partition).end.is_some_and(|end| Some(end) < position.log.end)
     };
     if now.positions.iter().any(has_grown) { Some(now.at_ms) } else { previous.times.written_ms }
+}
+
+fn lost_ms(previous: &GroupObservation) -> Option<i64> {
+    let is_overtaken = |position: &Position| {
+        position.offset().zip(position.log.start).is_some_and(|(committed, start)| committed < start)
+    };
+    if previous.positions.values().any(is_overtaken) { Some(previous.at_ms) } else { previous.times.lost_ms }
 }
 
 /// Returns false if the state changed, or if a whole rebalance happened between the observations.

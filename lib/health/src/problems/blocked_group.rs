@@ -32,13 +32,20 @@ pub(crate) const CHECK: Check = Check {
 };
 
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
-    let partitions: Vec<&TopicPartition> =
-        case.second.positions.keys().filter(|partition| stays_blocked(case, partition)).collect();
+    let is_blocked =
+        |partition: &&TopicPartition| stays_blocked(case, partition) && !has_ended(case, partition);
+    let partitions: Vec<&TopicPartition> = case.second.positions.keys().filter(is_blocked).collect();
     let first = partitions.first()?;
 
     let what = format!("an open transaction blocks {}", counted(partitions.len(), "partition"));
     let evidence = partitions.iter().map(|partition| describe(case, partition)).collect();
     problem(FindingId::Blocked, what, evidence, advice(case, first))
+}
+
+/// Returns true if only later transactions are open. Producers are read after the offsets.
+fn has_ended(case: &GroupEvidence, partition: &TopicPartition) -> bool {
+    let oldest = case.open.get(partition).into_iter().flatten().filter_map(|it| it.transaction_start).min();
+    oldest > case.second.log(partition).stable_end
 }
 
 fn describe(case: &GroupEvidence, partition: &TopicPartition) -> String {
@@ -118,6 +125,9 @@ mod tests {
 
         case.transactional_ids.insert(42, "pay 1".to_owned());
         assert!(case.findings()[0].advice.ends_with("`kr txn terminate 'pay 1'`"));
+
+        case.open.values_mut().flatten().for_each(|producer| producer.transaction_start = Some(Offset(13)));
+        assert_eq!(found(&case), [""; 0], "it has ended, and the next one has begun");
     }
 
     #[test]

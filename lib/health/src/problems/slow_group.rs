@@ -120,7 +120,10 @@ pub(crate) fn behind(case: &GroupEvidence) -> Option<GroupFinding> {
         FindingId::Behind,
         format!("{}: a backlog that may be growing", counted(evidence.len(), "partition")),
         evidence,
-        "the lag also varies between two commits; watch it for longer, as `kr group explain --between 30s` does",
+        format!(
+            "the lag also varies between two commits; watch it for longer: `kr group explain {} --between 30s`",
+            case.operand()
+        ),
     )
 }
 

@@ -87,11 +87,12 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         (Some(format!("it leaves {}{more} behind", first.partition)), advice_for(case, first))
     } else {
         evidence.splice(1..1, possible_quota(case, &owners));
-        let advice = format!(
-            "it commits rarely, hangs, fails on its next record, or may no longer read the topic: look in its log, and at `kr group peek {}`",
-            case.operand()
-        );
-        (None, advice)
+        let possible = if case.second.times.churn.is_recent(case.second.at_ms) {
+            "its members leave before they commit, as when they crash or exceed max.poll.interval.ms"
+        } else {
+            "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on its next record, or may no longer read the topic"
+        };
+        (None, format!("{possible}: look in its log, and at `kr group peek {}`", case.operand()))
     };
     Some(problem(FindingId::Stuck, what, evidence, advice)?.because(reason).blaming(owners))
 }

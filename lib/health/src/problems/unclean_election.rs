@@ -1,10 +1,12 @@
 //! A recent election may have lost records.
 
+use kr_text::duration::show_duration;
 use kr_text::shell::operand;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::facts::Facts;
+use crate::history::History;
 use crate::kind::CauseKind;
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(190, &[]);
@@ -32,7 +34,10 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
         operand(&partitions[0].topic)
     );
     let mut cause = Cause::new(CauseKind::UncleanElection, "partitions", title)
-        .because([evidence.to_owned()])
+        .because([
+            evidence.to_owned(),
+            format!("this is reported for {}", show_duration(History::UNCLEAN_FOR)),
+        ])
         .then(next)
         .error();
     for partition in partitions {
