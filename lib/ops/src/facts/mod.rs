@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{ConfigTarget, Listing, Reassignment, TopicPartition};
+use kr_client::admin::{ConfigTarget, Listing, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
@@ -18,7 +18,7 @@ use kr_health::nodes::{NodeFacts, Settings};
 use kr_health::{Data, Excused, Facts, History};
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
 pub use self::gaps::Gaps;
 use crate::cluster::unconfirmed::{self, Unanswered, no_answer_within};
@@ -28,6 +28,10 @@ use crate::topic::health::led_by_answering;
 
 /// Maximum time to wait for nodes that may be down.
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Maximum time in which the voters find a new leader, and the pause between two looks at them.
+const NEW_LEADER_WAIT: Duration = Duration::from_millis(1_500);
+const NEW_LEADER_POLL: Duration = Duration::from_millis(100);
 
 /// Data that each broker reports only for itself.
 const OF_EACH_BROKER: &[Data] = &[
@@ -159,7 +163,7 @@ impl Reading {
     async fn read_nodes(&mut self, client: &Client) {
         let wait = client.patience(NODE_TIMEOUT);
         let in_service: Vec<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
-        let quorum = async { (timeout(wait, client.describe_quorum()).await, Timestamp::now()) };
+        let quorum = async { (timeout(wait, established_quorum(client)).await, Timestamp::now()) };
         let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
         self.facts.now_ms = now.as_millisecond();
         match quorum {
@@ -191,6 +195,21 @@ impl Reading {
                 }
             }
         }
+    }
+}
+
+/// Describes the quorum, and gives a leader that was just elected the time to hear from the other voters.
+///
+/// Such a leader has no high watermark yet, and reports all voters as silent.
+async fn established_quorum(client: &Client) -> Result<QuorumStatus, Error> {
+    let give_up = Instant::now() + NEW_LEADER_WAIT;
+    loop {
+        let quorum = client.describe_quorum().await?;
+        let is_leader_new = quorum.leader.is_some() && quorum.high_watermark.is_none();
+        if !is_leader_new || Instant::now() >= give_up {
+            return Ok(quorum);
+        }
+        sleep(NEW_LEADER_POLL).await;
     }
 }
 
