@@ -137,11 +137,13 @@ fn info_and_nodes_show_the_cluster() {
     cluster.state().add_topic("orders", 6);
     insta::assert_snapshot!(kr_on(&cluster, &["cluster", "info"]).page(), @"
     [exit 0]
-    Cluster ID  fake-cluster
-    Controller  1
-    Brokers     3
-    Topics      1
-    Partitions  6
+    Cluster ID     fake-cluster
+    Kafka release  4.1
+    Metadata       KRaft
+    Controller     1
+    Brokers        3
+    Topics         1
+    Partitions     6
 
     FEATURE           LEVEL  SUPPORTED
     metadata.version     27  7-27

@@ -1,6 +1,7 @@
 //! `kr controller list`: lists voters, observers and ghosts with their supported features.
 
 use kr_client::admin::Node;
+use kr_kafka::profile::MetadataStore;
 use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
@@ -61,6 +62,12 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let nodes = lost_quorum::explaining(&client, client.describe_nodes(true)).await?;
     note_unknown_registrations(&nodes, context);
+    if client.profile().await.store == MetadataStore::ZooKeeper {
+        context.note(
+            "it stores its metadata in ZooKeeper; `kr cluster info` names the broker that is the controller",
+        );
+    }
+
     let rows = nodes.nodes.iter().filter(|node| node.is_controller()).map(ControllerRow::of).collect();
     context.show(&Report::of(rows))
 }

@@ -30,9 +30,6 @@ const ENDS_WAIT: Duration = Duration::from_millis(1500);
 /// Maximum number of earlier epochs that are requested for a partition.
 const EPOCH_STEPS: usize = 64;
 
-/// Shown if the brokers do not support DescribeQuorum, as in ZooKeeper mode.
-const NO_QUORUM: &str = "the cluster reports no KRaft quorum";
-
 /// Brokers that responded recently, best first.
 pub type HealthyBrokers = Arc<[NodeId]>;
 
@@ -44,7 +41,15 @@ pub async fn quorum(
 ) -> Result<Known<kr_client::admin::QuorumStatus>, Error> {
     match hedge.ask(healthy, |route| client.describe_quorum_now(route)).await {
         Ok(status) => Ok(Ok(status)),
-        Err(error) if error.is_unsupported() => Ok(Err(UnknownReason::Unsupported(NO_QUORUM.into()))),
+        Err(error) if error.is_unsupported() => {
+            let reason = match client.profile().await.store {
+                MetadataStore::ZooKeeper => {
+                    "the cluster stores its metadata in ZooKeeper: there is no quorum"
+                }
+                MetadataStore::KRaft | MetadataStore::Undisclosed => "the cluster reports no KRaft quorum",
+            };
+            Ok(Err(UnknownReason::Unsupported(reason.into())))
+        }
         Err(error) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
             Ok(Err(convert::gap(&error)))
         }

@@ -154,7 +154,7 @@ async fn denied_access_to_the_quorum_does_not_affect_other_polls() {
 #[tokio::test]
 async fn zookeeper_cluster_has_no_quorum_with_a_reason() {
     let cluster = FakeCluster::start(1);
-    cluster.state().apis.remove(&55);
+    cluster.state().use_zookeeper();
     let mut polled = poll(&cluster.bootstrap());
     let (mut gap, mut known) = (None, None);
     polled
@@ -176,7 +176,7 @@ async fn zookeeper_cluster_has_no_quorum_with_a_reason() {
 #[tokio::test]
 async fn new_zookeeper_controller_is_found_with_the_next_poll_of_topics() {
     let cluster = FakeCluster::start(2);
-    cluster.state().apis.remove(&55);
+    cluster.state().use_zookeeper();
     let mut polled = poll(&cluster.bootstrap());
     let mut looks = 0;
     polled

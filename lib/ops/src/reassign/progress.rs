@@ -141,7 +141,10 @@ mod tests {
         let reported = |rows: &[MoveProgress]| slowest(rows).unwrap();
         let (fast, slow) = (row(0, Some((9 << 20, 10 << 20)), &[]), row(1, Some((1 << 20, 10 << 20)), &[]));
         assert_eq!(reported(&[fast, slow]), "the slowest is t-1, 9.00 MiB left");
-        assert_eq!(reported(&[row(0, Some((10, 10)), &[])]), "t-0 is copied and about to join the ISR");
+        assert_eq!(
+            reported(&[row(0, Some((10, 10)), &[])]),
+            "t-0 is copied, and waits until its replicas are in sync"
+        );
         assert_eq!(
             reported(&[row(0, Some((1, 10)), &[]), row(1, None, &[7])]),
             "t-1 waits for broker 7, which does not answer"

@@ -132,6 +132,12 @@ impl FakeState {
         }
     }
 
+    /// Offers LeaderAndIsr instead of DescribeQuorum, like brokers with ZooKeeper.
+    pub fn use_zookeeper(&mut self) {
+        self.apis.remove(&55);
+        self.apis.insert(4, (0, 7));
+    }
+
     /// Adds a topic with leaders assigned round-robin.
     pub fn add_topic(&mut self, name: &str, partitions: i32) {
         self.next_topic_id += 1;
