@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_text::count::counted;
-use kr_text::shell::option;
+use kr_text::shell::{operand, option};
 use serde::{Deserialize, Serialize};
 
 use super::Confidence;
@@ -74,10 +74,15 @@ impl BlockingTransaction {
 
     /// Returns the recommended next step.
     pub fn next(&self) -> String {
-        let topic = option("--topic", &self.topic_partition.topic);
-        match self.is_hanging() {
-            true => format!("abort it with `kr txn hung {topic} --abort`"),
-            false => format!("check it with `kr txn hung {topic}`"),
+        if self.is_hanging() {
+            return format!(
+                "abort it with `kr txn hung {} --abort`",
+                option("--topic", &self.topic_partition.topic)
+            );
         }
+        format!(
+            "it hangs if its last write is older than transaction.max.timeout.ms; see `kr txn producers {}`, and `kr txn abort --help`",
+            operand(&self.topic_partition.to_string())
+        )
     }
 }

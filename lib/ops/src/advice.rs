@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::{BrokerState, Cause, Facts, Proposal, Remedy};
+use kr_kafka::profile::MetadataStore;
 use kr_wire::ids::NodeId;
 
 use crate::change::{Change, Intent};
@@ -32,7 +33,7 @@ pub fn advise(facts: &Facts, mut causes: Vec<Cause>) -> Vec<Cause> {
 }
 
 fn reviewed_step(facts: &Facts, Proposal { purpose, remedy, .. }: &Proposal) -> Option<String> {
-    if facts.is_quorum_lost() {
+    if !can_run(facts, remedy) {
         return None;
     }
 
@@ -43,6 +44,18 @@ fn reviewed_step(facts: &Facts, Proposal { purpose, remedy, .. }: &Proposal) -> 
     let review = reviewed.review();
     let is_advisable = review.is_harmless() && !review.predicted.is_empty();
     is_advisable.then(|| format!("{purpose}{caveat}: `{}`", remedy.command()))
+}
+
+/// Returns false if the cluster would not take the requests of a remedy.
+fn can_run(facts: &Facts, remedy: &Remedy) -> bool {
+    let is_move = !matches!(remedy, Remedy::SetMinIsr { .. });
+    match facts.profile.store {
+        MetadataStore::KRaft => !facts.is_quorum_lost(),
+        // Only the controller lists and starts moves, and it may be the broker that does not answer.
+        MetadataStore::ZooKeeper => !is_move || facts.under_way.is_some(),
+        // Such services place replicas and leaders themselves.
+        MetadataStore::Undisclosed => !is_move,
+    }
 }
 
 struct Plan {
@@ -134,7 +147,7 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
 mod tests {
     use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
     use kr_health::nodes::Setting;
-    use kr_kafka::profile::{ClusterProfile, MetadataStore};
+    use kr_kafka::profile::ClusterProfile;
     use kr_wire::ids::PartitionId;
 
     use super::*;
@@ -187,6 +200,20 @@ mod tests {
         let facts = cluster(&[3], 1, &partitions);
         assert!(advice(&facts).ends_with("an empty broker with the same id"));
         assert_eq!(sample(&facts, &Remedy::Drain(NodeId(3))).partitions().count(), 2);
+    }
+
+    #[test]
+    fn move_is_not_advised_if_the_cluster_would_not_take_it() {
+        let is_advised = |store, lists_moves: bool| {
+            let mut facts = cluster(&[3], 1, &[&[1, 3]]);
+            facts.profile.store = store;
+            facts.under_way = lists_moves.then(Default::default);
+            advice(&facts).contains("drain")
+        };
+
+        assert!(is_advised(MetadataStore::ZooKeeper, true));
+        assert!(!is_advised(MetadataStore::ZooKeeper, false), "the controller does not answer");
+        assert!(!is_advised(MetadataStore::Undisclosed, true));
     }
 
     #[test]

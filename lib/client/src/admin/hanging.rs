@@ -117,7 +117,7 @@ impl Client {
     async fn ask_transaction_coordinators(&self, found: &mut OpenTransactions) {
         let ids: BTreeSet<i64> = found.transactions.iter().map(|open| open.producer.id).collect();
         let filter = TransactionFilter { producer_ids: ids.into_iter().collect(), ..Default::default() };
-        let (listings, failures) = match self.list_transactions(&filter).await {
+        let (listings, mut failures) = match self.list_transactions(&filter).await {
             Ok(listed) => {
                 let failures = listed.failures.into_iter().map(|(broker, error)| (broker.to_string(), error));
                 (listed.transactions, failures.collect())
@@ -125,9 +125,13 @@ impl Client {
             Err(error) => (Vec::new(), vec![(String::new(), error)]),
         };
         let of_unlisted = match failures.first() {
+            Some((_, error)) if error.is_unsupported() => TransactionVerdict::Unknown(
+                "this cluster does not list the transactions of its coordinators".to_owned(),
+            ),
             Some((_, error)) => TransactionVerdict::Unknown(error.to_string()),
             None => self.verdict_of_unlisted().await,
         };
+        failures.retain(|(_, error)| !error.is_unsupported());
         found.failures.extend(failures);
         let mut known = BTreeMap::new();
         for listing in listings {

@@ -1,6 +1,7 @@
 //! A broker is out of service. A connection attempt tells whether it is down, frozen, cut off or only out of reach.
 
 use kr_kafka::finding::Severity;
+use kr_kafka::profile::MetadataStore;
 use kr_text::duration::show_duration;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
@@ -32,6 +33,11 @@ pub(crate) const EFFECTS: [CheckId; 4] = [
 
 const ALLOW_MORE_TIME: &str = "if it is only slow, allow more time with --timeout";
 
+/// Signs that a broker which does not answer is alive, with KRaft and without it.
+const FOLLOWS_QUORUM: &str =
+    "it accepts connections, is not fenced, and was in sync with the quorum a moment ago";
+const STAYS_LISTED: &str = "it accepts connections, and the cluster still lists it";
+
 fn cause_in(id: NodeId, kind: CauseKind, state: &str) -> Cause {
     let mut cause = Cause::new(kind, format!("broker {id}"), format!("broker {id} {state}")).on([id]);
     cause.scope.checks.extend(EFFECTS);
@@ -51,7 +57,10 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
             (CauseKind::BrokerDown, "is down after a clean shutdown")
         }
         (BrokerState::ShutDown, _) if facts.history.is_restarting(id) => return restarting(id),
-        _ if is_only_late && follows_quorum(facts, id) => return unresponsive(id),
+        _ if is_only_late && follows_quorum(facts, id) => return unresponsive(id, FOLLOWS_QUORUM),
+        _ if is_only_late && facts.profile.store != MetadataStore::KRaft && facts.quorum.is_none() => {
+            return unresponsive(id, STAYS_LISTED);
+        }
         _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
         (BrokerState::Silent(_), _) if !is_missed || process != Some(&Process::Down) => {
@@ -92,13 +101,15 @@ fn follows_quorum(facts: &Facts, id: NodeId) -> bool {
 }
 
 /// Returns the cause for a broker that serves other nodes, but no new client. A restart could do more harm than good.
-fn unresponsive(id: NodeId) -> Cause {
+fn unresponsive(id: NodeId, sign_of_life: &str) -> Cause {
     cause_in(id, CauseKind::BrokerUnreachable, "does not answer in time")
         .because([
-            "it accepts connections, is not fenced, and was in sync with the quorum a moment ago".to_owned(),
+            sign_of_life.to_owned(),
             "possible: it has reached max.connections, is very slow, or has only just frozen".to_owned(),
         ])
-        .then("check its connections and its load; before you restart it, see `kr quorum status`")
+        .then(format!(
+            "check its connections and its load; before you restart it, see `kr broker can-stop {id}`"
+        ))
         .then(ALLOW_MORE_TIME)
 }
 
@@ -204,6 +215,10 @@ mod tests {
 
         facts.quorum.as_mut().unwrap().voters[2].last_fetch_ms = Some(0);
         assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerFrozen);
+
+        facts.quorum = None;
+        facts.profile.store = MetadataStore::ZooKeeper;
+        assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerUnreachable);
     }
 
     #[test]

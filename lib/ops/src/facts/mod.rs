@@ -16,6 +16,7 @@ use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
 use kr_health::{Data, Excused, Facts, History};
+use kr_kafka::profile::MetadataStore;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep, timeout};
@@ -238,7 +239,16 @@ async fn reassignments(
     if facts.silent_quorum.is_some() {
         return None;
     }
-    match client.list_reassignments(None).await {
+
+    // With ZooKeeper, the request goes to one broker, which may be among those that do not answer.
+    let may_be_silent = facts.profile.store == MetadataStore::ZooKeeper && !facts.unreachable.is_empty();
+    let wait = if may_be_silent { client.patience(NODE_TIMEOUT) } else { Duration::MAX };
+    let Ok(listed) = timeout(wait, client.list_reassignments(None)).await else {
+        gaps.add(&[Data::Reassignments], silent("reassignments", &unconfirmed::no_controller_within(wait)));
+        return None;
+    };
+
+    match listed {
         Ok(under_way) => return Some(under_way),
         Err(Error::Unsupported { .. }) => {}
         Err(error) => gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
