@@ -129,7 +129,9 @@ impl Client {
                 path,
             }
         };
-        Ok(answer.response.results.into_iter().map(dir).collect())
+        // Redpanda lists the replicas again in its bucket for tiered storage.
+        let local = answer.response.results.into_iter().filter(|dir| !dir.log_dir.starts_with("remote://"));
+        Ok(local.map(dir).collect())
     }
 
     /// Starts to move replicas to other log directories of the same broker. The move continues after the response.
