@@ -147,7 +147,7 @@ impl TopicRow {
         let (text, style) = if self.offline > 0 {
             (format!("{} offline", self.offline), TextStyle::Bad)
         } else if under_min_isr > 0 {
-            (format!("{under_min_isr} under min ISR"), TextStyle::Bad)
+            (format!("{under_min_isr} below min ISR"), TextStyle::Bad)
         } else if self.under_replicated > 0 {
             (format!("{} under-replicated", self.under_replicated), TextStyle::Warning)
         } else if self.shows.is_doubtful {

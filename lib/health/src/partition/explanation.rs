@@ -82,7 +82,7 @@ impl State {
             Self::Reassigning => "being reassigned",
             Self::Unconfirmed => "unconfirmed",
             Self::UnderReplicated => "under-replicated",
-            Self::UnderMinIsr => "under min ISR",
+            Self::UnderMinIsr => "below min ISR",
             Self::Leaderless => "leaderless",
             Self::Blocked => "blocked",
         }
