@@ -6472,7 +6472,7 @@ module completions {
   # Cancel reassignments; partitions return to their previous replicas
   export extern "kr reassign cancel" [
     --all                     # Cancel all running reassignments
-    --stalled                 # Cancel those that add a replica on a broker that is down
+    --stalled                 # Cancel those that wait for a broker that is down
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr reassign cancel output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -10003,6 +10003,10 @@ module completions {
     [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
   }
 
+  def "nu-complete kr context add expect_denied" [] {
+    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
+  }
+
   # Add a context
   export extern "kr context add" [
     --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
@@ -10017,6 +10021,7 @@ module completions {
     --ignore-group: string    # Report no problems of these groups; * stands for any text
     --ignore-topic: string    # Report no problems of these topics; * stands for any text
     --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --expect-denied: string@"nu-complete kr context add expect_denied" # Do not fail the diagnosis if the cluster denies this data
     --use                     # Make it the current context
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -10054,6 +10059,10 @@ module completions {
     [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
   }
 
+  def "nu-complete kr context edit expect_denied" [] {
+    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
+  }
+
   # Change a context with options, or in an editor
   export extern "kr context edit" [
     --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
@@ -10068,6 +10077,7 @@ module completions {
     --ignore-group: string    # Report no problems of these groups; * stands for any text
     --ignore-topic: string    # Report no problems of these topics; * stands for any text
     --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --expect-denied: string@"nu-complete kr context edit expect_denied" # Do not fail the diagnosis if the cluster denies this data
     --unset: string           # Remove a property or key, such as sasl.username, protected or color
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
