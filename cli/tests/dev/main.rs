@@ -16,6 +16,7 @@ mod interchange;
 mod kafka_scripts;
 mod nodes;
 mod on_call;
+mod other_clusters;
 mod partial_rights;
 mod procedures;
 mod produce;
