@@ -18,6 +18,8 @@ class ClusterTests:
         self.assertIn(cluster["cluster_id"], theirs)
         self.assertEqual(cluster["cluster_id"], self.item("cluster", "id")["cluster_id"])
         self.assertEqual(len(self.nodes), cluster["brokers"])
+        if release := getattr(self.cluster, "version", "").rpartition(".")[0]:
+            self.assertEqual({release}, {row["release"] for row in [cluster, *self.items("broker", "list")]})
         versions = self.tool("kafka-broker-api-versions")
         theirs = {int(node): address for address, node in re.findall(r"^(\S+) \(id: (\d+) ", versions, re.MULTILINE)}
         brokers = {row["id"]: row["address"] for row in self.items("broker", "list")}
@@ -58,7 +60,7 @@ class ClusterTests:
             self.refused(1, self.lacks["quorum"], "quorum", "replication")
             self.refused(1, self.lacks["quorum"], "quorum", "add", 9, "--yes")
             self.refused(1, self.lacks["quorum"], "quorum", "remove", 9, "--yes")
-            self.assertIn("ZooKeeper", self.kr("controller", "list").stdout.decode())
+            self.assertIn("ZooKeeper", self.kr("controller", "list").stderr.decode())
             return
         status = tool_output.quorum(self.tool("kafka-metadata-quorum", "describe", "--status"))
         ours = self.item("quorum", "status")

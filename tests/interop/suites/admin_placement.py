@@ -77,6 +77,8 @@ class PlacementTests:
     def test_a_reassignment_is_listed_and_cancelled(self):
         self.assign("slow", (1,), (1,))
         self.addCleanup(self.kr, "topic", "delete", "slow", "--yes")
+        # Before Kafka 3.7, a single replica would reject all writes.
+        self.kr("topic", "config", "set", "slow", "min.insync.replicas=1", "--yes")
         for partition in (0, 1):
             self.fill("slow", ["x" * 900_000] * 6, "-p", partition)
         plan = self.plan("slow", [2], [3])

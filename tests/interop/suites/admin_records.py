@@ -85,6 +85,14 @@ class RecordTests:
     def test_transactions(self):
         self.create("booked", 1, 3)
         self.kr("produce", "booked", "--txn", "done", stdin=b"a\nb\n")
+        if not self.has("transactions", "txn", "list"):
+            for words in (("describe", "done"), ("terminate", "done", "--yes")):
+                self.refused(1, self.lacks["transactions"], "txn", *words)
+            self.assertEqual(self.items("txn", "producers", "booked-0"), self.items("topic", "producers", "booked"))
+            self.assertEqual([], self.items("txn", "hung"))
+            self.refused(1, "booked-0", "txn", "abort", "booked-0", "--start-offset", 0, "--yes")
+            self.kr("decode", "__transaction_state", "-J")
+            return
         in_state = lambda name, state: lambda seen: name in seen and seen[name][1] == state
         self.agree(self.their_transactions, self.our_transactions, fits=in_state("done", "CompleteCommit"))
         with self.background(

@@ -86,11 +86,19 @@ class TopicTests:
         self.assertIn("made", self.topics_agree())
 
         self.kr("topic", "delete", "made", "alike", "theirs", "--yes")
-        self.kr("topic", "delete", "--id", topics["filed"]["id"], "--yes")
+        by_id = ("topic", "delete", "--id", topics["filed"]["id"], "--yes")
+        self.kr(*by_id if self.has("topic-ids", *by_id) else ("topic", "delete", "filed", "--yes"))
         self.kr("topic", "delete", "gone", "--if-exists", "--yes")
         self.refused(1, "gone", "topic", "delete", "gone", "--yes")
         self.kr("wait", "--for", "topic=made:absent")
         self.assertFalse({"made", "alike", "filed", "theirs"} & self.topics_agree().keys())
+
+    def test_name_of_a_deleted_topic_can_be_used_at_once(self):
+        self.create("renewed", 1, 3)
+        for again in (("topic", "create", "renewed", "--if-not-exists"), ("undo", "apply", "last", "--yes")):
+            self.kr("topic", "delete", "renewed", "--yes")
+            self.kr(*again)
+            self.settle("renewed")
 
     def test_topic_described(self):
         self.create("described", 3, 3, "-C", "cleanup.policy=compact")
@@ -162,6 +170,8 @@ class TopicTests:
             ("max-timestamp", "-3"),
             (str(base + 3500), str(base + 3500)),
         ):
+            if not self.has(at, "topic", "offsets", "timed", "--at", at):
+                continue
             with self.subTest(at=at):
                 theirs = tool_output.offsets(self.tool("kafka-get-offsets", "--topic timed --time", time))
                 ours = {

@@ -222,7 +222,7 @@ class ApacheCluster:
                 f"zookeeper.connect=localhost:{self._zookeeper}/kafka",
                 "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
             ]
-        if not self.version.startswith("3."):
+        if not self.version.startswith(("2.", "3.")):
             lines.append(_SHARE.format(**self._replicas))
         path = home / "server.properties"
         path.write_text("\n".join([*lines, *self._settings, f"listeners={','.join(listeners)}", ""]))

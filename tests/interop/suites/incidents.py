@@ -46,7 +46,7 @@ class Stage:
         return self.document(*words)["items"]
 
     def running(self):
-        return {broker["id"] for broker in self.items("broker", "list") if not broker["fenced"]}
+        return {broker["id"] for broker in self.items("broker", "list") if broker["address"] and not broker["fenced"]}
 
     def stop(self, node, verb="stop"):
         self.fail(verb, node)

@@ -14,10 +14,10 @@ SETTINGS = {
 BROKERS = (1, 2, 3, 4)
 
 
-def apache(dynamic=False):
+def apache(dynamic=False, version=NEWEST, mode="kraft"):
     """Returns four brokers of which the first is the only controller, or three nodes with a dynamic quorum."""
     shape = {"dynamic": True} if dynamic else {"nodes": BROKERS, "voters": (1,)}
-    return ApacheCluster("operated", NEWEST, settings=SETTINGS, **shape)
+    return ApacheCluster("operated", version, mode, settings=SETTINGS, **shape)
 
 
 def dev(dynamic=False):
@@ -44,4 +44,9 @@ class Operated(incidents.Stage):
     def move_as_kafkas_tool(self, topic, partition, replicas):
         """Starts a reassignment without any review."""
         topics = [{"Name": topic, "Partitions": [{"PartitionIndex": partition, "Replicas": replicas}]}]
-        incidents.connect(self.brokers[0]).ask("AlterPartitionReassignments", 0, {"TimeoutMs": 30_000, "Topics": topics})
+        # With ZooKeeper, only the controller takes the request. Otherwise the first broker forwards it.
+        broker = self.items("cluster", "info")[0]["controller"] if self.has_zookeeper() else 1
+        incidents.connect(self.brokers[broker - 1]).ask("AlterPartitionReassignments", 0, {"TimeoutMs": 30_000, "Topics": topics})
+
+    def has_zookeeper(self):
+        return isinstance(self.cluster, ApacheCluster) and self.cluster.mode == "zookeeper"

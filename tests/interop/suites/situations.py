@@ -28,10 +28,14 @@ class Situation:
     dev: tuple | None = ()
     # Time for which a healthy situation is watched.
     seconds: int = 0
+    # True if the situation concerns the quorum, or if only the metadata log shows it.
+    needs_kraft: bool = False
+    # Patterns that replace `causes` on Kafka 2, which reveals less.
+    causes_on_kafka_2: list | None = None
 
 
-def healthy(stage, seconds, apache=ONE):
-    return Situation(stage, [], apache=apache, seconds=seconds)
+def healthy(stage, seconds, apache=ONE, needs_kraft=False):
+    return Situation(stage, [], apache=apache, seconds=seconds, needs_kraft=needs_kraft)
 
 
 def of_group(stage, title):
@@ -52,6 +56,7 @@ LOST = "the quorum is lost: controllers"
 STUCK = "no progress in group billing"
 SLOW = "group billing is too slow"
 LOOP = "group billing is in a rebalance loop"
+UNCLEAN = "unclean leader election of cache-0"
 THROTTLE = "a replication throttle holds"
 
 SITUATIONS = {
@@ -59,7 +64,7 @@ SITUATIONS = {
     "dead_broker": Situation(fail("kill", 3), [DOWN], "orders-0", THREE),
     "restart_below_min_isr": Situation(staged.restart_below_min_isr, [DOWN], "3", THREE),
     "frozen_broker": Situation(lambda at: at.stop(3, "pause"), ["broker 3 is (down, )?frozen"], "orders-2", THREE),
-    "flapping_broker": Situation(staged.flapping_broker, [r"broker \d keeps failing"], "", THREE),
+    "flapping_broker": Situation(staged.flapping_broker, [r"broker \d keeps failing"], "", THREE, needs_kraft=True),
     "wrong_port": Situation(staged.wrong_port, ["broker 2 does not answer"], "orders-1", THREE),
     "misrouted_broker": Situation(staged.misrouted_broker, ["broker 2 does not answer"], "2", THREE),
     "connection_limit": Situation(staged.connection_limit, ["broker 3 does not answer"], "3", THREE, dev=None),
@@ -68,10 +73,10 @@ SITUATIONS = {
     "slow_broker": Situation(lambda at: staged.slow_links(at, 3, "--to", "1-2"), ["the network of .* 3"], "orders-0", dev=SEPARATE),
     "throttled_follower": Situation(staged.throttled_follower, [THROTTLE], "orders-0", dev=QUOTAS),
     "throttled_leader": Situation(staged.throttled_leader, [f"{THROTTLE} the followers of broker 1"], "orders-0", THREE, QUOTAS),
-    "unclean_election": Situation(staged.unclean_election, ["unclean leader election of cache-0"], "cache", ONE_VOTER, SEPARATE),
+    "unclean_election": Situation(staged.unclean_election, [UNCLEAN], "cache", ONE_VOTER, SEPARATE, needs_kraft=True),
     # Controllers.
     "cut_off_controller": Situation(staged.cut_off_controller, [r"broker \d is cut off"], "orders-0"),
-    "lost_quorum": Situation(fail("kill", 2, 3), [f"{LOST} 2,3"], "orders-0", THREE),
+    "lost_quorum": Situation(fail("kill", 2, 3), [f"{LOST} 2,3"], "orders-0", THREE, needs_kraft=True),
     "lost_separate_quorum": Situation(fail("kill", 701, 702), [f"{LOST} 701,702"], "orders-0", dev=SEPARATE),
     "frozen_dynamic_quorum": Situation(fail("pause", 701, 703), [f"{LOST} 701,703"], "orders", dev=DYNAMIC),
     "divided_controllers": Situation(lambda at: at.dev("partition", 701, 702, 703), ["the quorum .* majority"], "1", dev=SEPARATE),
@@ -79,7 +84,9 @@ SITUATIONS = {
     "lost_controller_disk": Situation(lambda at: at.dev("node", "replace-disk", 702, "-y"), [".* 702 has lost"], "702", dev=DYNAMIC),
     # Groups and transactions.
     "no_offsets_topic": Situation(both(), ["no consumer group can"], "new", dev=("-n1", "--set=offsets.topic.replication.factor=3")),
-    "hanging_transaction": of_group(staged.hanging_transaction, "hanging transaction in jobs-0"),
+    "hanging_transaction": Situation(
+        staged.hanging_transaction, ["hanging transaction in jobs-0"], "billing", ONE, causes_on_kafka_2=["an open .* may hang in jobs-0"]
+    ),
     "dead_producer": of_group(staged.dead_producer, "group billing waits for an open transaction"),
     "one_stuck_group_of_many": of_group(staged.one_stuck_group_of_many, STUCK),
     "partition_left_behind": of_group(staged.partition_left_behind, f"{STUCK}: it leaves jobs-1"),
@@ -101,6 +108,7 @@ SITUATIONS = {
     "failed_disk_and_loop": Situation(staged.failed_disk_and_loop, [DISK, LOOP], "2", dev=TWO_DISKS),
     # Nothing is wrong.
     "healthy_new_cluster": healthy(both(), 5),
+    "healthy_three_brokers": healthy(both(), 5, THREE),
     "healthy_groups_of_ten_kinds": healthy(staged.busy_groups, 140),
     "healthy_forgotten_group": healthy(staged.forgotten_group, 15),
     "healthy_rare_commits": healthy(staged.rare_commits, 30),
@@ -108,5 +116,5 @@ SITUATIONS = {
     "healthy_deployment": healthy(staged.deployment, 35),
     "healthy_autoscaler": healthy(staged.autoscaler, 200),
     "healthy_throttled_move": healthy(staged.throttled_move, 15, THREE),
-    "healthy_rolling_restart": healthy(staged.rolling_restart, 15, THREE),
+    "healthy_rolling_restart": healthy(staged.rolling_restart, 15, THREE, needs_kraft=True),
 }

@@ -4,6 +4,8 @@ The views start during the incident. Afterwards, the commands that they advise a
 """
 
 import concurrent.futures
+import dataclasses
+import functools
 import json
 import pathlib
 import re
@@ -15,7 +17,7 @@ import incidents
 from apache_cluster import ApacheCluster, free_ports
 from cluster import Cluster, is_disk_full
 from situations import SITUATIONS
-from versions import NEWEST
+from versions import LAST_ZOOKEEPER, NEWEST, OLD_KRAFT, OLDEST_ZOOKEEPER
 from views import Views, fetch
 from waiting import Background, run, until
 
@@ -151,16 +153,36 @@ class OnDev(unittest.TestCase):
         self.assertEqual(("stopped-group", "info"), (first["cause"], first["severity"]))
 
 
+def add_tests(case, release):
+    """Adds the situations that need no fault injection, on a release of Apache Kafka."""
+    for name, situation in SITUATIONS.items():
+        if situation.causes_on_kafka_2 and release["version"].startswith("2."):
+            situation = dataclasses.replace(situation, causes=situation.causes_on_kafka_2)
+        if situation.apache and (release["mode"] == "kraft" or not situation.needs_kraft):
+            cluster = functools.partial(ApacheCluster, "diagnosis", **release, settings=SETTINGS, **situation.apache)
+            setattr(case, f"test_{name}", lambda test, cluster=cluster, it=situation: check(test, cluster(), it))
+
+
 class OnApache(unittest.TestCase):
-    """The situations that need no fault injection."""
+    """The newest release."""
 
 
-def apache_cluster(shape):
-    return ApacheCluster("diagnosis", NEWEST, settings=SETTINGS, **shape)
+class OnOldestZooKeeper(unittest.TestCase):
+    """Kafka 2."""
 
 
+class OnLastZooKeeper(unittest.TestCase):
+    """Kafka 3 with ZooKeeper."""
+
+
+class OnOldKraft(unittest.TestCase):
+    """Kafka 3 with KRaft."""
+
+
+add_tests(OnApache, {"version": NEWEST, "mode": "kraft"})
+add_tests(OnOldestZooKeeper, OLDEST_ZOOKEEPER)
+add_tests(OnLastZooKeeper, LAST_ZOOKEEPER)
+add_tests(OnOldKraft, OLD_KRAFT)
 for _name, _situation in SITUATIONS.items():
     if _situation.dev is not None:
         setattr(OnDev, f"test_{_name}", lambda test, it=_situation: check(test, dev_cluster(*it.dev), it))
-    if _situation.apache:
-        setattr(OnApache, f"test_{_name}", lambda test, it=_situation: check(test, apache_cluster(it.apache), it))

@@ -11,6 +11,7 @@ import random
 import unittest
 
 import operated
+from versions import LAST_ZOOKEEPER, OLD_KRAFT, OLDEST_ZOOKEEPER
 from waiting import until
 
 SEED = int(os.environ.get("KR_SEED", "1"))
@@ -85,6 +86,15 @@ class Prediction:
             until(f"{words} sets {row}", lambda row=row: self.configs(topic)[row["key"]] == row["after"])
         return expected
 
+    def stalling_target(self, replicas, down):
+        """Returns the replicas of a move that waits for this broker, with the new one last; None if there is no such move."""
+        if not self.at.has_zookeeper():
+            return None if down in replicas else [*replicas[1:], down]
+
+        # That controller rejects a new replica on a dead broker, but waits for one that stays.
+        spare = sorted(self.at.running() - set(replicas))
+        return [*replicas, spare[0]] if down in replicas and spare else None
+
     def test_random_changes_end_as_predicted(self):
         at = self.at = operated.Operated(self.enterContext(self.cluster()), self)
         self.dice, self.counts = random.Random(SEED), collections.Counter()
@@ -96,15 +106,18 @@ class Prediction:
             for broker in down:
                 at.stop(broker)
             for (topic, partition), row in self.settled().items():
-                if row["leader"] is not None and down[0] not in row["replicas"] and self.dice.random() < 0.7:
-                    at.move_as_kafkas_tool(topic, partition, [*row["replicas"][1:], down[0]])
-                    until("the move is visible", lambda name=(topic, partition), new=down[0]: new in self.state()[name]["replicas"])
+                target = row["leader"] is not None and self.stalling_target(row["replicas"], down[0])
+                if target and self.dice.random() < 0.7:
+                    at.move_as_kafkas_tool(topic, partition, target)
+                    until("the move is visible", lambda name=(topic, partition), new=target[-1]: new in self.state()[name]["replicas"])
             state = self.settled()
             for _ in range(CHANGES):
                 state = self.change(state)
             at.start(*down)
             at.kr("wait", "--for", f"isr-full={KEPT}", "--timeout", "100s")
-            self.assertEqual([], [row for row in self.settled().values() if row["topic"] == KEPT and row["reassigning"]])
+            # A full ISR does not include the replicas that a move adds.
+            moving = lambda: [row for row in at.items("reassign", "status") if row["topic"] == KEPT]
+            until("the moves have ended", lambda: not moving(), 60, moving, poll=0.3)
             at.check_records(KEPT, at.written[KEPT])
         print(f"seed {SEED}: {dict(self.counts)}")
         self.assertGreater(min(self.counts["harmless"], self.counts["confirmed"]), ROUNDS)
@@ -116,3 +129,15 @@ class OnDev(Prediction, unittest.TestCase):
 
 class OnApache(Prediction, unittest.TestCase):
     cluster = staticmethod(operated.apache)
+
+
+class OnOldestZooKeeper(Prediction, unittest.TestCase):
+    cluster = staticmethod(lambda: operated.apache(**OLDEST_ZOOKEEPER))
+
+
+class OnLastZooKeeper(Prediction, unittest.TestCase):
+    cluster = staticmethod(lambda: operated.apache(**LAST_ZOOKEEPER))
+
+
+class OnOldKraft(Prediction, unittest.TestCase):
+    cluster = staticmethod(lambda: operated.apache(**OLD_KRAFT))

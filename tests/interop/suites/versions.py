@@ -18,6 +18,10 @@ TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
 OLDEST: str = _TABLES["upgrade"]["oldest"]
+# Releases and modes that many production clusters still have.
+OLDEST_ZOOKEEPER = {"version": OLDEST, "mode": "zookeeper"}
+LAST_ZOOKEEPER = {"version": ZOOKEEPER, "mode": "zookeeper"}
+OLD_KRAFT = {"version": ZOOKEEPER, "mode": "kraft"}
 TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
 STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
