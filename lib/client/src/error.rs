@@ -344,6 +344,10 @@ impl Error {
                 "only the active controller knows this, and there is none without a majority of the controllers; \
                  if it is only slow, allow more time with --timeout",
             ),
+            Self::NoAnswer { api: "DescribeConfigs" | "CreateTopics", .. } => Some(
+                "if the cluster uses ZooKeeper, check that it runs, because brokers cannot answer this without it; \
+                 if the broker is only slow, allow more time with --timeout",
+            ),
             Self::NoAnswer { .. } => Some("if the broker is only slow, allow more time with --timeout"),
             Self::WrongBroker { .. } => Some(
                 "each broker needs its own address: check the address map, forwarded ports and advertised.listeners",

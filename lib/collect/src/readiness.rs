@@ -9,10 +9,12 @@ use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use kr_client::Error;
+use kr_client::admin::{LogDir, LogDirs};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::connection::raw::dial;
 use kr_client::{Client, Route, Topics};
 use kr_health::{AddedReplicas, FaultTolerance, Replication};
+use kr_kafka::profile::MetadataStore;
 
 /// Maximum time to wait for one node.
 const NODE_WAIT: Duration = Duration::from_secs(3);
@@ -110,7 +112,21 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
             behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),
         }
     }
+    let knows_nothing = topic.is_none() && known.iter().all(|(_, partitions)| *partitions == 0);
+    if knows_nothing && client.profile().await.store == MetadataStore::ZooKeeper {
+        // A new controller sends the list of brokers before the partitions. Only the disks show that there are some.
+        let brokers: Vec<NodeId> = known.iter().map(|(id, _)| *id).collect();
+        if let Some(id) = broker_with_replicas(&client.describe_log_dirs(&brokers, None).await) {
+            return Some(format!("broker {id} stores replicas, but knows no partitions yet"));
+        }
+    }
     behind_on_metadata(&known)
+}
+
+fn broker_with_replicas(log_dirs: &LogDirs) -> Option<NodeId> {
+    let has_replicas = |directory: &LogDir| !directory.replicas.is_empty();
+    let found = log_dirs.iter().find(|(_, directories)| directories.iter().flatten().any(has_replicas));
+    found.map(|(id, _)| *id)
 }
 
 /// Returns a description of the broker that knows the fewest partitions, unless all know the same number. A broker that
@@ -125,7 +141,31 @@ fn behind_on_metadata(known: &[(NodeId, usize)]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use kr_client::admin::{LogDirReplica, TopicPartition};
+    use kr_wire::ids::PartitionId;
+
     use super::*;
+
+    #[test]
+    fn disks_tell_a_starting_cluster_from_one_without_topics() {
+        let log_dirs = |replicas| {
+            let path = "/data".to_owned();
+            let directory = LogDir {
+                path,
+                failure: None,
+                total_bytes: None,
+                usable_bytes: None,
+                is_cordoned: false,
+                replicas,
+            };
+            LogDirs::from([(NodeId(1), Ok(Vec::new())), (NodeId(2), Ok(vec![directory]))])
+        };
+        let partition = TopicPartition::new("orders", PartitionId(0));
+        let replica = LogDirReplica { partition, bytes: 0, offset_lag: 0, is_future: false };
+
+        assert_eq!(broker_with_replicas(&log_dirs(vec![replica])), Some(NodeId(2)));
+        assert_eq!(broker_with_replicas(&log_dirs(Vec::new())), None);
+    }
 
     #[test]
     fn broker_that_does_not_know_all_partitions_yet_cannot_confirm_the_isr() {

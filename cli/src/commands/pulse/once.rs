@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_collect::NodeRequest;
 use kr_health::Expectations;
+use kr_kafka::profile::MetadataStore;
 use kr_kafka::rules::Rule;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
@@ -148,7 +149,9 @@ async fn poll_until_complete(
     let end = Instant::now() + time_limit;
     let mut grace: Option<Instant> = None;
     while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
-        let until = grace.map_or(end, |grace| grace.min(end));
+        // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
+        let awaits_broker = cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&cluster);
+        let until = grace.filter(|_| !awaits_broker).map_or(end, |grace| grace.min(end));
         match tokio::time::timeout_at(until, messages.recv()).await {
             Ok(Some(ClusterUpdate::Observed(seen))) => {
                 has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
@@ -189,9 +192,12 @@ async fn poll_until_complete(
 }
 
 fn is_complete(cluster: &ClusterState) -> bool {
-    let has_pulses =
-        cluster.brokers().iter().all(|broker| broker.is_fenced || cluster.pulses.contains_key(&broker.id));
-    has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses
+    has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses(cluster)
+}
+
+/// Returns true if every broker in service has answered, or has failed to.
+fn has_pulses(cluster: &ClusterState) -> bool {
+    cluster.brokers().iter().all(|broker| broker.is_fenced || cluster.pulses.contains_key(&broker.id))
 }
 
 fn has_metadata(state: &ClusterState) -> bool {

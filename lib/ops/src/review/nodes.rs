@@ -5,6 +5,7 @@ use kr_client::admin::UpgradeType;
 use kr_client::safety::Operation;
 use kr_health::FaultTolerance;
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, downgrade_loses_metadata};
+use kr_kafka::profile::MetadataStore;
 use kr_text::count::counted;
 use kr_wire::ids::{DirectoryId, NodeId};
 
@@ -101,7 +102,10 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
 }
 
 pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> Step {
-    if predict::is_live(&state.facts, id) {
+    if state.facts.profile.store == MetadataStore::ZooKeeper {
+        let hint = "there is nothing to do: the registration ends when the broker stops";
+        review.refuse("the cluster uses ZooKeeper".to_owned(), &[hint]);
+    } else if predict::is_live(&state.facts, id) {
         review.refuse("it is running".to_owned(), &["stop it first, or use --unsafe"]);
     }
     let of_broker = || state.facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));

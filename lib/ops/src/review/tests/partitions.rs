@@ -173,6 +173,15 @@ fn writes_stop_by_a_cancellation_a_default_or_a_removed_broker() {
 }
 
 #[test]
+fn broker_can_be_unregistered_only_from_kraft() {
+    for (store, is_possible) in [(MetadataStore::KRaft, true), (MetadataStore::ZooKeeper, false)] {
+        let mut state = cluster(&[1, 2], &[1, 2], 1);
+        state.facts.profile = ClusterProfile::new(store, "3.9");
+        assert_eq!(of(&state, [Change::UnregisterBroker(NodeId(9))]).check().is_ok(), is_possible);
+    }
+}
+
+#[test]
 fn partition_that_rejected_writes_before_is_not_reported() {
     assert_eq!(warnings(&of(&cluster(&[1, 2, 3, 4], &[1], 2), [config(MIN_ISR, "2", "3")])), [""; 0]);
 }
