@@ -96,12 +96,13 @@ fn reading_options(model: &Model) -> String {
 }
 
 fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String {
+    let internal = if model.list().has_folded() { "" } else { " --include-internal" };
     let list = match screen {
         Screen::Pulse => return "pulse".to_owned(),
         Screen::Quorum => "quorum status".to_owned(),
         Screen::Brokers => "broker list -o wide".to_owned(),
-        Screen::Topics => "topic list --include-internal".to_owned(),
-        Screen::Partitions => "partition list --include-internal".to_owned(),
+        Screen::Topics => format!("topic list{internal}"),
+        Screen::Partitions => format!("partition list{internal}"),
         Screen::Groups => "group list".to_owned(),
         Screen::Transactions => "txn list".to_owned(),
         Screen::Acls => "acl list".to_owned(),
@@ -167,7 +168,8 @@ fn with_operand(command: &str, name: &str, options: &str) -> String {
 }
 
 /// Filter terms with an equivalent command line option.
-const FLAGS: [(&str, &str); 7] = [
+const FLAGS: [(&str, &str); 8] = [
+    ("under-replicated", "--under-replicated"),
     ("isr<rf", "--under-replicated"),
     ("urp", "--under-replicated"),
     ("urp>0", "--under-replicated"),
@@ -197,8 +199,9 @@ fn option(term: &str) -> Option<String> {
     } else {
         // A plain word also matches states, which `--regex` does not.
         let is_of_a_state = |state: &&'static str| state.to_lowercase().contains(&term.to_lowercase());
-        let former = Health::FORMER_WORDS.map(|(former, _)| former);
-        if term.contains(['!', '<', '>', '=', '~']) || Health::WORDS.iter().chain(&former).any(is_of_a_state)
+        let synonyms = Health::SYNONYMS.map(|(synonym, _)| synonym);
+        if term.contains(['!', '<', '>', '=', '~'])
+            || Health::WORDS.iter().chain(&synonyms).any(is_of_a_state)
         {
             return None;
         }

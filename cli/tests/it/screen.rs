@@ -235,7 +235,7 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
         screen.until("the next controller", is_next).await;
         let next = screen.cluster_state().controller().expect("there is an active controller");
         screen.shows(&format!("Active controller {next}")).await;
-        screen.until("its loss counts", |screen| screen.text().contains("one more controller down")).await;
+        screen.until("its loss counts", |screen| screen.text().contains("no more may fail")).await;
         act(&cluster, heal, lost).await;
     }
     cluster.down().await;
@@ -316,7 +316,7 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
         .and_then(|found| found.leader)
         .expect("the partition has a leader");
     act(&cluster, Action::Kill, victim).await;
-    screen.shows("KILLED").await;
+    screen.shows("down !").await;
     let before = acknowledged(&screen);
     screen.until("more records", |screen| acknowledged(screen) > before + 100).await;
     act(&cluster, Action::Start, victim).await;

@@ -341,7 +341,7 @@ fn recording_contains_the_frames_that_were_displayed() {
     terminal.write("5");
     terminal.wait_text("orders");
     kr(terminal.home.path(), &["dev", "kill", "2"]);
-    terminal.wait_text("URP !");
+    terminal.wait_text("under-replicated !");
     terminal.write("7");
     terminal.wait_text(" FENCE");
     let count = terminal.output.0.lock().unwrap().frames.len();

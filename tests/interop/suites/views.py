@@ -52,7 +52,7 @@ class Views:
         return done
 
     def of_screen(self):
-        return re.findall(r"^\| (\S.*?) !!? *[|#]$", self.screen(), re.MULTILINE)
+        return re.findall(r"^\| (\S.*?) ! *[|#]$", self.screen(), re.MULTILINE)
 
     def of_exporter(self):
         return re.findall(r'cause="([^"]*)",severity="(?:error|warning)"', fetch(self.url))

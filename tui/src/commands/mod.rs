@@ -42,6 +42,8 @@ pub enum CommandAction {
     Reverse,
     /// Shows or hides columns.
     Columns,
+    /// Folds or unfolds the internal topics.
+    Internal,
     /// Pauses or resumes updates of the screen.
     Pause,
     /// Returns to the current state.
@@ -253,6 +255,21 @@ impl Command {
         Self { is_possible, ..self }
     }
 
+    /// Returns true if the command acts on the current page or its selected row.
+    pub fn is_of_page(&self, model: &Model) -> bool {
+        let is_everywhere = match self.what {
+            CommandAction::Go(_)
+            | CommandAction::Previous
+            | CommandAction::Refresh
+            | CommandAction::Calls => true,
+            CommandAction::NextPane | CommandAction::Zoom | CommandAction::Moment => false,
+            CommandAction::CreateTopic => model.screen() != Screen::Topics,
+            _ if model.screen() == Screen::Lab => self.group != LAB,
+            _ => [MOVE, TIME, PROGRAM].contains(&self.group),
+        };
+        !is_everywhere && (self.is_possible)(model)
+    }
+
     /// Returns true if the key runs this command.
     pub fn has_key(&self, key: Key) -> bool {
         self.keys.iter().any(|text| parse_key(text) == Some(key))
@@ -385,9 +402,9 @@ pub static COMMANDS: &[Command] = &[
         "pane",
         &["tab", "backtab"],
         MOVE,
-        "switch between the list and its detail",
+        "switch between the list and its detail; on the overview, select brokers or groups",
     )
-    .when(has_two_panes),
+    .when(|model| has_two_panes(model) || *model.page() == Page::whole(Screen::Pulse)),
     command(
         CommandAction::Zoom,
         "zoom",
@@ -492,15 +509,11 @@ pub static COMMANDS: &[Command] = &[
         .when(has_list),
     command(CommandAction::Reverse, "reverse", &["S"], LIST, "reverse the order")
         .when(|model| has_list(model) && model.list().sort.is_some()),
-    command(
-        CommandAction::Columns,
-        "columns",
-        &["c"],
-        LIST,
-        "show or hide columns (+3 above a list: 3 do not fit)",
-    )
-    .hint("columns")
-    .when(has_list),
+    command(CommandAction::Columns, "columns", &["c"], LIST, "show or hide columns")
+        .hint("columns")
+        .when(has_list),
+    command(CommandAction::Internal, "internal", &["i"], LIST, "unfold or fold the internal topics")
+        .when(Model::lists_all_topics),
     command(CommandAction::Mark, "mark", &["m"], LIST, "mark or unmark the row").when(has_partitions),
     command(CommandAction::MarkAll, "mark-all", &["M"], LIST, "mark or unmark all listed rows")
         .when(has_partitions),
@@ -616,7 +629,7 @@ pub fn scope_of(model: &Model) -> Option<kr_monitor::event::scope::Scope> {
 
 fn can_open(model: &Model) -> bool {
     match model.page() {
-        Page::List { .. } => model.list().cursor.is_some(),
+        Page::List { .. } => model.subject().is_some(),
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }

@@ -13,7 +13,7 @@ pub fn csv(model: &Model) -> String {
     let table = model.screen().table();
     let mut text = String::new();
     line(&mut text, table.columns.iter().map(|column| column.id.to_owned()));
-    for row in model.list().rows.iter() {
+    for row in model.list().all_rows.iter() {
         line(
             &mut text,
             table.columns.iter().map(|column| raw(&column.certain_value(model.cluster_state(), *row))),
@@ -63,7 +63,7 @@ pub fn json(model: &Model) -> String {
     let _ =
         writeln!(text, "  \"list\": {},\n  \"cluster\": {},", quoted(&name), quoted(&model.settings.cluster));
     let _ = write!(text, "  \"time\": {},\n  \"rows\": [", quoted(&at.to_string()));
-    for (index, row) in model.list().rows.iter().enumerate() {
+    for (index, row) in model.list().all_rows.iter().enumerate() {
         text.push_str(if index == 0 { "\n    {" } else { ",\n    {" });
         for (index, column) in table.columns.iter().enumerate() {
             let gap = if index == 0 { "" } else { ", " };

@@ -32,6 +32,12 @@ pub const LANE_NAME_WIDTH: u16 = 15;
 const LANE_TOTAL_WIDTH: u16 = 7;
 /// Minimum width to show the detail beside the list.
 const TWO_PANES: u16 = 100;
+/// Minimum width of the detail beside a list.
+const DETAIL_WIDTH: u16 = 44;
+/// Minimum height of the detail below a list.
+const DETAIL_ROWS: u16 = 22;
+/// Width of a list of partitions that shows a change of the leader, the epoch and the ISR.
+const PARTITIONS_WIDTH: u16 = 82;
 /// Minimum size to show events and timeline below the list.
 const THREE_PANES: (u16, u16) = (140, 40);
 /// Height of the timeline with all its lanes, and of the events beside it.
@@ -50,8 +56,10 @@ pub struct Areas {
     pub tabs: Rect,
     /// List, or the detail if that is the page.
     pub main: Rect,
-    /// Detail beside the list.
+    /// Detail beside or below the list.
     pub detail: Option<Rect>,
+    /// Controller epochs, below the list of the quorum.
+    pub terms: Option<Rect>,
     /// Newest events.
     pub events: Option<Rect>,
     /// Timeline.
@@ -95,15 +103,27 @@ impl Areas {
                 _ => (Some(events), Some(timeline)),
             };
         }
-        let has_detail = matches!(model.page(), Page::List { .. }) && width >= TWO_PANES;
-        (self.main, self.detail) = match (has_detail, model.is_zoomed, model.in_detail) {
-            (true, false, _) => {
-                let [list, detail] = columns(self.main, [Fill(1), Length((width / 5 * 2).clamp(44, 90))]);
-                (list, Some(detail))
-            }
-            (true, true, true) => (Rect { width: 0, ..self.main }, Some(self.main)),
+        let panes = list_and_detail(model, self.main).filter(|_| matches!(model.page(), Page::List { .. }));
+        (self.main, self.detail) = match (panes, model.is_zoomed, model.in_detail) {
+            (Some([list, detail]), false, _) => (list, Some(detail)),
+            (Some(_), true, true) => (Rect { width: 0, ..self.main }, Some(self.main)),
             _ => (self.main, None),
         };
+        if *model.page() == Page::whole(Screen::Quorum) && !self.main.is_empty() {
+            self.split_quorum(model);
+        }
+    }
+
+    /// Gives the controller epochs the rows that the replicas leave free, and at least three if there is room.
+    fn split_quorum(&mut self, model: &Model) {
+        let terms = model.cluster_state().terms.len();
+        let list_for = |replicas: usize| list_head_rows(model) + table_rows(replicas);
+        let spare = self.main.height.saturating_sub(list_for(model.list().rows.len()));
+        let height = spare.max(table_rows(terms.min(3))).min(self.main.height.saturating_sub(list_for(3)));
+        if terms > 0 && height > TABLE_FRAME_ROWS {
+            let [list, terms] = rows(self.main, [Fill(1), Length(height)]);
+            (self.main, self.terms) = (list, Some(terms));
+        }
     }
 
     /// Returns the rows of the list, without the border of its pane and its column headings.
@@ -119,12 +139,36 @@ impl Areas {
     }
 }
 
+/// Returns the areas of a list and its detail, if there is room for both. A short list lies above the detail, where it
+/// has room for all its columns.
+fn list_and_detail(model: &Model, area: Rect) -> Option<[Rect; 2]> {
+    if area.width < TWO_PANES {
+        return None;
+    }
+
+    // The height does not follow the filter, so that the panes stay in place while it is typed.
+    let height = table_rows(model.list().total_without_folded.max(1));
+    let can_grow = matches!(model.screen(), Screen::Events | Screen::Quorum);
+    if !can_grow && height + DETAIL_ROWS <= area.height {
+        return Some(rows(area, [Length(height), Fill(1)]));
+    }
+
+    let list_width = if model.screen() == Screen::Partitions { PARTITIONS_WIDTH } else { 0 };
+    let detail_width = (area.width / 5 * 2).clamp(DETAIL_WIDTH, 90).min(area.width - list_width);
+    (detail_width >= DETAIL_WIDTH).then(|| columns(area, [Fill(1), Length(detail_width)]))
+}
+
 fn rows<const N: usize>(area: Rect, heights: [Constraint; N]) -> [Rect; N] {
     Layout::vertical(heights).areas(area)
 }
 
 fn columns<const N: usize>(area: Rect, widths: [Constraint; N]) -> [Rect; N] {
     Layout::horizontal(widths).areas(area)
+}
+
+/// Returns the height of a pane with a table of this many rows.
+fn table_rows(rows: usize) -> u16 {
+    TABLE_FRAME_ROWS + rows.min(200) as u16
 }
 
 /// Returns an area without its first rows.
@@ -175,25 +219,28 @@ pub struct Pulse {
 /// events get what remains.
 pub fn pulse(model: &Model, body: Rect) -> Pulse {
     let cluster = model.cluster_state();
-    let table = |rows: usize| TABLE_FRAME_ROWS + rows.min(200) as u16;
     let worst_wanted = match (model.list().rows.len(), cluster.gaps().len()) {
-        (0, 0) if overview::doubt(cluster).is_none() => 0,
+        (0, 0) if overview::doubt(cluster).is_none() && !model.list().has_folded() => 0,
         // A gap is a sentence that may take two rows.
-        (0, gaps) => table(2 * gaps),
-        (rows, _) => table(rows),
+        (0, gaps) => table_rows(2 * gaps),
+        (rows, _) => table_rows(rows),
     };
-    let worst_least = worst_wanted.min(table(3));
+    let worst_least = worst_wanted.min(table_rows(3));
     let groups = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
-    let top = if body.height < 26 { 5 } else { 9 };
+    let top = match body.height {
+        // Each further alarm gets a row, as long as brokers and partitions keep three.
+        ..26 => 5 + (cluster.causes().len().saturating_sub(1) as u16).min(body.height.saturating_sub(17)),
+        _ => 9,
+    };
     let rest = body.height.saturating_sub(top);
     let share = if worst_wanted == 0 { rest / 2 } else { rest / 3 };
-    let middle = table(cluster.brokers().len().max(groups).max(2))
-        .min(share.max(table(6)))
+    let middle = table_rows(cluster.brokers().len().max(groups).max(2))
+        .min(share.max(table_rows(6)))
         .min(rest.saturating_sub(worst_least));
     let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
     let rest = rest - middle;
     let history = match rest.saturating_sub(worst_least) {
-        spare if spare < table(2) => 0,
+        spare if spare < table_rows(2) => 0,
         spare => spare.min(TIMELINE_ROWS).max(rest.saturating_sub(worst_wanted)),
     };
     let (middle, worst) =

@@ -286,6 +286,10 @@ pub struct Model {
     pub records: Option<RecordBrowser>,
     /// True if the detail beside the list has the focus.
     pub in_detail: bool,
+    /// Broker or group that is selected on the overview instead of a partition.
+    pub picked: Option<Entity>,
+    /// True if lists of all topics include the internal ones.
+    pub shows_internal: bool,
     /// True if the focused pane fills the page.
     pub is_zoomed: bool,
     /// Index of the first visible line of the detail.
@@ -328,6 +332,8 @@ impl Model {
             stray_text: None,
             records: None,
             in_detail: false,
+            picked: None,
+            shows_internal: false,
             is_zoomed: false,
             detail_top: 0,
             size: (80, 24),
@@ -409,8 +415,17 @@ impl Model {
     pub fn subject(&self) -> Option<&Entity> {
         match self.page() {
             Page::Detail(entity) => Some(entity),
+            Page::List { screen: Screen::Pulse, .. } if self.picked.is_some() => self.picked.as_ref(),
             Page::List { .. } => self.list().cursor.as_ref(),
         }
+    }
+
+    /// Returns true if the page lists all topics or their partitions.
+    pub fn lists_all_topics(&self) -> bool {
+        matches!(
+            self.page(),
+            Page::List { screen: Screen::Pulse | Screen::Topics | Screen::Partitions, scope: None }
+        )
     }
 
     /// Returns the partition of the page's object, if it has one.
@@ -508,6 +523,8 @@ impl Model {
         });
         let scope = scope.flatten();
         let cluster = self.shared_cluster_state();
+        let is_folding = scope.is_none() && !self.shows_internal && screen.table().topic.is_some();
+        self.list_mut().folded_topics = if is_folding { topics::internal(&cluster) } else { Vec::new() };
         self.list_mut().rebuild(&cluster, screen.table(), screen.rows(&cluster, scope.as_ref()));
     }
 }

@@ -19,6 +19,7 @@ pub static ACLS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
-use kr_monitor::snapshot::Broker;
+use kr_monitor::snapshot::{Broker, Reachability};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::metadata_lag;
 use kr_monitor::state::topic_summary::BrokerLoad;
+use kr_wire::ids::NodeId;
 
 use super::measure::Measure;
 use super::{Column, Entity, Field, RowId, Table};
@@ -19,6 +20,21 @@ pub fn state(cluster_state: &ClusterState, broker: &Broker) -> (Field<'static>, 
         (false, true) => (Field::Ranked(1, "SILENT !"), Tone::Bad),
         (false, false) => (Field::Ranked(0, "up"), Tone::Good),
     }
+}
+
+/// Returns the state of a broker in the words of the screen.
+pub fn label(cluster_state: &ClusterState, broker: &Broker) -> &'static str {
+    match (broker.is_fenced, cluster_state.is_silent(broker.id)) {
+        (false, false) => "up",
+        _ if is_down(cluster_state, broker.id) => "down !",
+        (true, _) => "fenced !",
+        (false, true) => "no answer !",
+    }
+}
+
+/// Returns true if no process listened on the port of a broker at the last attempt.
+pub fn is_down(cluster_state: &ClusterState, id: NodeId) -> bool {
+    cluster_state.reach.get(&id).is_some_and(|seen| seen.value == Reachability::Refused)
 }
 
 /// Table of brokers.
@@ -35,6 +51,7 @@ pub static BROKERS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 
@@ -49,7 +66,9 @@ const COLUMNS: &[Column] = &[
     .toned(|cluster_state, row| {
         broker_of(cluster_state, row).map_or(Tone::Dim, |broker| state(cluster_state, broker).1)
     })
-    .about("up, fenced by the controller, or silent (does not answer this machine)"),
+    .labelled(|cluster_state, row| Some(label(cluster_state, broker_of(cluster_state, row)?).to_owned()))
+    .with_synonyms(&[("down", "fenced !"), ("no answer", "silent !")])
+    .about("up, down, fenced by the controller, or no answer to this machine"),
     Column::text("role", "ROLE", 8, |cluster_state, row| {
         let id = broker_of(cluster_state, row).map(|broker| broker.id);
         let is_voter =

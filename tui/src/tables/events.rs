@@ -30,6 +30,7 @@ pub static EVENTS: Table = Table {
         _ => None,
     },
     fold: Some(fold),
+    topic: None,
     sort: None,
 };
 
@@ -144,7 +145,7 @@ fn common_properties(cluster_state: &ClusterState, kind: EventKind, number: u64)
             let moved = event_group.count - event_group.offline - event_group.kept;
             // Problems come first, because the end of the line may be cut off.
             let parts = [
-                (event_group.offline, format!("{} offline !!!", format::count(event_group.offline.into()))),
+                (event_group.offline, format!("{} offline !", format::count(event_group.offline.into()))),
                 (event_group.unclean, format!("{} unclean !", format::count(event_group.unclean.into()))),
                 (moved, format!("{} moved{from}", format::counted(moved.into(), "leader"))),
                 (event_group.kept, format!("{} stayed", format::counted(event_group.kept.into(), "leader"))),
@@ -186,8 +187,8 @@ pub fn describe_event(change: &Change) -> String {
     match change {
         Change::Leader { from, to, from_epoch, to_epoch, is_unclean, .. } => {
             let trouble = match (to, is_unclean) {
-                (None, _) => "  OFFLINE !!!",
-                (_, Some(true)) => "  UNCLEAN ! records may be lost",
+                (None, _) => "  offline !",
+                (_, Some(true)) => "  unclean: records may be lost !",
                 _ => "",
             };
             let leader = match to {
@@ -326,12 +327,12 @@ mod tests {
             common_properties(&cluster_state, EventKind::Leader, 0)
         };
         let some = vec![leader(0, Some(2)), leader(1, None), leader(2, Some(2))];
-        assert_eq!(said(some), format!("1 offline !!!, 2 leaders moved from broker 1{EXPANDS}"));
-        assert_eq!(said(vec![leader(0, None), leader(1, None)]), format!("2 offline !!!{EXPANDS}"));
+        assert_eq!(said(some), format!("1 offline !, 2 leaders moved from broker 1{EXPANDS}"));
+        assert_eq!(said(vec![leader(0, None), leader(1, None)]), format!("2 offline !{EXPANDS}"));
         let kept = vec![leader(0, Some(2)), leader(1, Some(1)), leader(2, Some(1))];
         assert_eq!(said(kept), format!("1 leader moved from broker 1, 2 leaders stayed{EXPANDS}"));
         assert_eq!(describe_event(&leader(0, Some(1)).change), "1 stays leader, epoch ?");
-        assert_eq!(describe_event(&leader(0, None).change), "leader 1 -> none, epoch ?  OFFLINE !!!");
+        assert_eq!(describe_event(&leader(0, None).change), "leader 1 -> none, epoch ?  offline !");
     }
 
     #[test]

@@ -252,10 +252,9 @@ impl<'a> PreparedTerm<'a> {
                 let field = column(field);
                 let value = match value {
                     Operand::Number(number) => OperandPair::Number(*number),
-                    // Replace words of earlier releases by the current ones.
                     Operand::Text(text) => {
-                        let former = field.former_words.iter().find(|(former, _)| former == text);
-                        OperandPair::Text(former.map_or(text.as_str(), |(_, now)| *now))
+                        let synonym = field.synonyms.iter().find(|(synonym, _)| synonym == text);
+                        OperandPair::Text(synonym.map_or(text.as_str(), |(_, value)| *value))
                     }
                     Operand::Field(other) => OperandPair::Column(column(other)),
                 };
@@ -381,10 +380,11 @@ impl TextMatcher {
     }
 }
 
-/// Returns true if the word occurs in the text, or in the text that earlier releases showed instead.
+/// Returns true if the word occurs in the text, or in one of its synonyms.
 fn contains_word(column: &Column, text: &str, word: &str) -> bool {
-    let is_former = |(former, now): &(&str, &str)| *now == text && contains(former, word);
-    contains(text, word) || column.former_words.iter().any(is_former)
+    let has_word =
+        |(synonym, value): &(&str, &str)| contains(synonym, word) && value.eq_ignore_ascii_case(text);
+    contains(text, word) || column.synonyms.iter().any(has_word)
 }
 
 fn compare(left: &Field<'_>, op: Comparison, right: &Field<'_>) -> bool {

@@ -26,6 +26,7 @@ pub static GROUPS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 
@@ -56,7 +57,9 @@ const COLUMNS: &[Column] = &[
         let status = group_of(cluster_state, row).and_then(|group| status(cluster_state, &group.id));
         status.map_or(Tone::Plain, |status| status.tone)
     })
-    .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or dead"),
+    .labelled(|cluster_state, row| Some(status(cluster_state, &group_of(cluster_state, row)?.id)?.label()))
+    .with_synonyms(&[("stopped", "dead !"), ("stopped", "dead")])
+    .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or stopped"),
     Column::number("members", "MEMBERS", 7, |cluster_state, row| {
         let members = track(cluster_state, row).map(|track| track.latest.value.members.len());
         Field::maybe(
@@ -128,12 +131,22 @@ const COLUMNS: &[Column] = &[
 /// Verdict about a group as the screen shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupStatus {
-    /// Label. Problems have a mark, so that colour is not needed.
+    /// Word in exports and filters.
     pub word: &'static str,
+    /// Verdict.
+    pub verdict: GroupVerdict,
     /// Severity.
     pub tone: Tone,
     /// Position in a sorted list; the worst status has the highest.
     pub rank: u8,
+}
+
+impl GroupStatus {
+    /// Returns the label on the screen. Alarms have a mark, so that colour is not needed.
+    pub fn label(self) -> String {
+        let mark = if matches!(self.tone, Tone::Warn | Tone::Bad) { " !" } else { "" };
+        format!("{}{mark}", self.verdict.label())
+    }
 }
 
 /// Returns the verdict about a group, or `None` without a current report.
@@ -163,7 +176,7 @@ pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
         GroupVerdict::CaughtUp => (1, verdict.name(), Tone::Good),
         GroupVerdict::Empty => (0, verdict.name(), Tone::Dim),
     };
-    Some(GroupStatus { word, tone, rank })
+    Some(GroupStatus { word, verdict, tone, rank })
 }
 
 /// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.

@@ -27,6 +27,7 @@ pub static LAB: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 
@@ -37,7 +38,8 @@ const COLUMNS: &[Column] = &[
     .about("node.id"),
     Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state_of(cluster_state, row).0))
         .toned(|cluster_state, row| state_of(cluster_state, row).1)
-        .about("running, PAUSED, KILLED, FENCED, isolated, slow, disk full or bad disk"),
+        .labelled(|cluster_state, row| Some(label(cluster_state, row)))
+        .about("up, down, paused, fenced, isolated, slow, disk full or bad disk"),
     Column::text("quorum", "QUORUM", 8, |cluster_state, row| {
         Field::maybe_text(node_of(cluster_state, row).and_then(|node| node.quorum.as_deref()), "?")
     })
@@ -85,6 +87,16 @@ fn state_of(cluster_state: &ClusterState, row: RowId) -> (Cow<'_, str>, Tone) {
         Some(Node { defect: Some(_), .. }) => ("slow".into(), Tone::Warn),
         Some(_) => ("running".into(), Tone::Good),
         None => ("-".into(), Tone::Dim),
+    }
+}
+
+/// Returns the state in the words of the other pages. The effects name the fault.
+fn label(cluster_state: &ClusterState, row: RowId) -> String {
+    match state_of(cluster_state, row).0.to_lowercase().as_str() {
+        "running" => "up".to_owned(),
+        "killed" | "stopped" | "failed" => "down !".to_owned(),
+        "paused" => "paused !".to_owned(),
+        word => word.to_owned(),
     }
 }
 

@@ -31,12 +31,18 @@ pub struct List {
     pub sort: Option<(&'static str, bool)>,
     /// Hidden columns.
     pub hidden: BTreeSet<&'static str>,
-    /// Sorted and filtered rows.
+    /// Sorted and filtered rows, without those of folded topics.
     pub rows: Arc<Vec<RowId>>,
+    /// Sorted and filtered rows with those of folded topics, for exports.
+    pub all_rows: Arc<Vec<RowId>>,
+    /// Indexes of the topics whose rows are left out while there is no filter.
+    pub folded_topics: Vec<usize>,
     /// Sorted rows without the filter, so that changing the filter does not require sorting.
     unfiltered: Arc<Vec<RowId>>,
     /// Number of rows without the filter.
     pub total: usize,
+    /// Number of rows without the filter, and without those of folded topics.
+    pub total_without_folded: usize,
     /// Batches of events that the user expanded.
     pub unfolded: BTreeSet<u64>,
     /// Marked objects.
@@ -52,6 +58,7 @@ impl List {
     /// Replaces the rows. They must be in the default order of the table.
     pub fn rebuild(&mut self, cluster: &ClusterState, table: &Table, mut rows: Vec<RowId>) {
         self.total = rows.len();
+        self.total_without_folded = rows.iter().filter(|row| !self.is_folded(table, **row)).count();
         if let Some((column, largest_first)) =
             self.sort.and_then(|(id, desc)| Some((table.column(id)?, desc)))
         {
@@ -65,7 +72,7 @@ impl List {
     /// Changes the filter. If the new filter only narrows the old one, only the rows that matched before are checked.
     pub fn filter_by(&mut self, filter: Filter, cluster: &ClusterState, table: &Table) {
         let is_folded = table.fold.is_some() && self.sort.is_none();
-        let from = if filter.narrows(&self.filter) && !is_folded { &self.rows } else { &self.unfiltered };
+        let from = if filter.narrows(&self.filter) && !is_folded { &self.all_rows } else { &self.unfiltered };
         let found = filter.select(cluster, from, table.columns);
         self.filter = filter;
         self.show(found, cluster, table);
@@ -75,8 +82,21 @@ impl List {
         if let Some(fold) = table.fold.filter(|_| self.sort.is_none()) {
             fold(cluster, Arc::make_mut(&mut rows), &self.unfolded);
         }
+        self.all_rows = Arc::clone(&rows);
+        if self.filter.is_empty() && self.total_without_folded < self.total {
+            Arc::make_mut(&mut rows).retain(|row| !self.is_folded(table, *row));
+        }
         self.rows = rows;
         self.find_cursor(cluster, table);
+    }
+
+    fn is_folded(&self, table: &Table, row: RowId) -> bool {
+        table.topic.is_some_and(|topic_of| self.folded_topics.contains(&topic_of(row)))
+    }
+
+    /// Returns true if rows of folded topics are left out.
+    pub fn has_folded(&self) -> bool {
+        self.rows.len() < self.all_rows.len()
     }
 
     fn find_cursor(&mut self, cluster: &ClusterState, table: &Table) {
@@ -217,6 +237,7 @@ mod tests {
             _ => None,
         },
         fold: None,
+        topic: None,
         sort: None,
     };
 

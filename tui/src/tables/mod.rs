@@ -14,6 +14,7 @@ pub mod list;
 pub mod measure;
 pub mod partitions;
 pub mod quorum;
+pub mod recent;
 pub mod topics;
 pub mod transactions;
 
@@ -186,6 +187,10 @@ pub struct Column {
     pub about: &'static str,
     /// Returns the value in a row.
     pub value: for<'a> fn(&'a ClusterState, RowId) -> Field<'a>,
+    /// Returns the text for the screen, if that differs from the value. Exports and filters use the value.
+    pub label: fn(&ClusterState, RowId) -> Option<String>,
+    /// Returns the earlier value if it has just changed.
+    pub before: fn(&ClusterState, RowId) -> Option<String>,
     /// Meaning of the value.
     pub tone: fn(&ClusterState, RowId) -> Tone,
     /// Returns the age of the value in a row if it is outdated.
@@ -196,8 +201,8 @@ pub struct Column {
     pub order: Option<fn(RowId) -> u64>,
     /// All possible values, if the column has a fixed set of words.
     pub words: Option<&'static [&'static str]>,
-    /// Words of earlier releases that filters still accept, with the current ones.
-    pub former_words: &'static [(&'static str, &'static str)],
+    /// Other words that filters accept, each with the value that it stands for.
+    pub synonyms: &'static [(&'static str, &'static str)],
     /// True for names. They are shortened in the middle, because they often differ at both ends.
     pub has_names: bool,
     /// Returns the rows that have a value, in ascending order. Used if only few rows have one.
@@ -234,12 +239,14 @@ impl Column {
             measure: Measure::Count,
             about: "",
             value,
+            label: |_, _| None,
+            before: |_, _| None,
             tone: plain,
             age: |_, _| None,
             is_lower_bound: |_, _| false,
             order: None,
             words: None,
-            former_words: &[],
+            synonyms: &[],
             has_names: false,
             filled: None,
             numbers: None,
@@ -287,9 +294,19 @@ impl Column {
         Self { words: Some(words), ..self }
     }
 
-    /// Sets the words of earlier releases that filters still accept.
-    pub const fn formerly(self, former_words: &'static [(&'static str, &'static str)]) -> Self {
-        Self { former_words, ..self }
+    /// Sets a function that returns the text for the screen.
+    pub const fn labelled(self, label: fn(&ClusterState, RowId) -> Option<String>) -> Self {
+        Self { label, ..self }
+    }
+
+    /// Sets a function that returns the earlier value after a change.
+    pub const fn changing(self, before: fn(&ClusterState, RowId) -> Option<String>) -> Self {
+        Self { before, ..self }
+    }
+
+    /// Sets other words that filters accept.
+    pub const fn with_synonyms(self, synonyms: &'static [(&'static str, &'static str)]) -> Self {
+        Self { synonyms, ..self }
     }
 
     /// Marks the column as one of names.
@@ -355,6 +372,8 @@ pub struct Table {
     pub row: fn(&ClusterState, &Entity) -> Option<RowId>,
     /// Combines similar rows; used only in the default order.
     pub fold: Option<CombineRows>,
+    /// Returns the index of a row's topic, if the table has topics that can be folded.
+    pub topic: Option<fn(RowId) -> usize>,
     /// Initial sort column, and true if the largest value comes first. `None` stands for the default order.
     pub sort: Option<(&'static str, bool)>,
 }

@@ -1,6 +1,7 @@
 //! Table of partitions. A row consists of the index of the topic and the number of the partition.
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format::words::{ids, missing};
 use kr_monitor::snapshot::{Partition, scan_counter};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
@@ -9,7 +10,7 @@ use kr_monitor::state::topic_summary::TopicEntry;
 use kr_wire::ids::PartitionId;
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table};
+use super::{Column, Entity, Field, RowId, Table, recent};
 use crate::theme::Tone;
 
 /// Table of partitions.
@@ -22,11 +23,12 @@ pub static PARTITIONS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: Some(topic_of),
     sort: Some(("state", true)),
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("topic", "TOPIC", 14, |cluster_state, row| {
+    Column::text("topic", "TOPIC", 10, |cluster_state, row| {
         Field::maybe_text(cluster_state.topics.get(topic_of(row)).map(|topic| &*topic.columns.name), "-")
     })
     .growing()
@@ -44,7 +46,8 @@ const COLUMNS: &[Column] = &[
             if facts(cluster_state, row).is_some_and(|p| p.leader.is_none()) { Tone::Bad } else { Tone::Leader }
         },
     )
-    .about("current leader"),
+    .changing(|cluster_state, row| recent::leader(cluster_state, &topic_partition(cluster_state, row)?))
+    .about("current leader; after an election, the former one comes first"),
     Column::number("preferred", "PREF", 4, |cluster_state, row| {
         Field::maybe(facts(cluster_state, row).and_then(|p| p.replicas.first()).map(|id| id.0.into()), "-")
     })
@@ -55,12 +58,15 @@ const COLUMNS: &[Column] = &[
         Field::maybe(facts(cluster_state, row).and_then(|p| p.epoch).map(|epoch| epoch.0.into()), "?")
     })
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.epoch))
+    .changing(|cluster_state, row| recent::epoch(cluster_state, &topic_partition(cluster_state, row)?))
     .ranked(1)
     .about("leader epoch: grows by one with each election"),
     Column::text("isr", "ISR", 5, |cluster_state, row| {
         facts(cluster_state, row).map_or(Field::Missing("-"), |p| Field::Nodes(p.isr))
     })
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.isr))
+    .labelled(isr_without)
+    .changing(|cluster_state, row| recent::isr(cluster_state, &topic_partition(cluster_state, row)?))
     .toned(state_tone)
     .with_words(&[])
     .about("in-sync replicas; filter with isr<3 by number, isr~3 by broker"),
@@ -119,11 +125,20 @@ const COLUMNS: &[Column] = &[
         let health = health(cluster_state, row);
         Field::Ranked(health as u8, health.word())
     })
+    .labelled(|cluster_state, row| Some(health(cluster_state, row).label().to_owned()))
     .toned(state_tone)
     .with_words(&Health::WORDS)
-    .formerly(&Health::FORMER_WORDS)
-    .about("ok, not preferred (not on its preferred leader), reassigning, URP ! (under-replicated), <MIN !! (below min ISR), OFFLINE !!!"),
+    .with_synonyms(&Health::SYNONYMS)
+    .about("ok, not preferred (not on its preferred leader), reassigning, under-replicated, below min ISR or offline"),
 ];
+
+/// Formats an ISR that lacks replicas as `1,3 without 2`.
+fn isr_without(cluster_state: &ClusterState, row: RowId) -> Option<String> {
+    let partition = facts(cluster_state, row)?;
+    let absent = missing(partition.replicas, partition.isr);
+    let is_named = !absent.is_empty() && !partition.isr.is_empty();
+    is_named.then(|| format!("{} without {}", ids(partition.isr), ids(&absent)))
+}
 
 /// Appends the numbers of many rows; -1 stands for none. Consecutive rows often belong to the same topic.
 fn count(

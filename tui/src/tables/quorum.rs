@@ -6,8 +6,11 @@ use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::{lag, leader_now, progress};
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table};
+use super::{Column, Entity, Field, RowId, Table, brokers};
 use crate::theme::Tone;
+
+/// State of a replica that does not fetch, in exports and filters.
+const SILENT: &str = "SILENT !";
 
 /// Table of the quorum.
 pub static QUORUM: Table = Table {
@@ -27,6 +30,7 @@ pub static QUORUM: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 
@@ -77,7 +81,9 @@ const COLUMNS: &[Column] = &[
     .about("time since it was caught up"),
     Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state(cluster_state, row).0.into()))
         .toned(|cluster_state, row| state(cluster_state, row).1)
-        .about("caught up, behind, or silent: no fetch for longer than two seconds"),
+        .labelled(label)
+        .with_synonyms(&[("down", "silent !"), ("no fetch", "silent !")])
+        .about("caught up, behind, down, or no fetch for longer than two seconds"),
     Column::text("directory", "DIRECTORY", 22, |cluster_state, row| {
         let replica = replica_of(cluster_state, row);
         Field::maybe_text(replica.and_then(|(replica, _)| replica.directory.as_deref()), "-")
@@ -124,6 +130,18 @@ fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Optio
     Field::Span(leader_now(cluster_state, quorum).since(at))
 }
 
+/// Returns the state in the words of the screen.
+fn label(cluster_state: &ClusterState, row: RowId) -> Option<String> {
+    let (replica, _) = replica_of(cluster_state, row)?;
+    let label = match state(cluster_state, row).0 {
+        SILENT if brokers::is_down(cluster_state, replica.id) => "down !",
+        SILENT if cluster_state.is_quorum_lost() => "no answer !",
+        SILENT => "no fetch !",
+        word => word,
+    };
+    Some(label.to_lowercase())
+}
+
 fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     let (Some((replica, part)), Some(quorum)) =
         (replica_of(cluster_state, row), cluster_state.known_quorum())
@@ -133,7 +151,7 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     let bad = if part == QuorumRole::Observer { Tone::Warn } else { Tone::Bad };
     // The last response does not describe the current state.
     if cluster_state.is_quorum_lost() {
-        return if cluster_state.is_silent(replica.id) { ("SILENT !", bad) } else { ("?", Tone::Dim) };
+        return if cluster_state.is_silent(replica.id) { (SILENT, bad) } else { ("?", Tone::Dim) };
     }
     if part == QuorumRole::Leader {
         return ("leads", Tone::Leader);
@@ -141,7 +159,7 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     match progress(cluster_state, quorum, replica).state() {
         ReplicaState::Current => ("caught up", Tone::Good),
         ReplicaState::Behind => ("BEHIND !", Tone::Warn),
-        ReplicaState::Silent => ("SILENT !", bad),
+        ReplicaState::Silent => (SILENT, bad),
         ReplicaState::Unknown => ("?", Tone::Dim),
     }
 }

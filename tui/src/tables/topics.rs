@@ -27,6 +27,7 @@ pub static TOPICS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: Some(|row| row.0 as usize),
     sort: None,
 };
 
@@ -103,9 +104,10 @@ const COLUMNS: &[Column] = &[
         let health = worst_health(cluster_state, row);
         Field::Ranked(health as u8, health.word())
     })
+    .labelled(|cluster_state, row| Some(worst_health(cluster_state, row).label().to_owned()))
     .toned(|cluster_state, row| super::partitions::tone(worst_health(cluster_state, row)))
     .with_words(&Health::WORDS)
-    .formerly(&Health::FORMER_WORDS)
+    .with_synonyms(&Health::SYNONYMS)
     .about("state of its worst partition"),
     Column::number("records", "RECORDS", 7, |cluster_state, row| {
         measured(cluster_state, row, |found| found.latest.records.clone().map(Field::Number))
@@ -130,6 +132,12 @@ const COLUMNS: &[Column] = &[
     .aged(measurement_age)
     .about("bytes written per second, after compression and without replication"),
 ];
+
+/// Returns the indexes of Kafka's internal topics.
+pub fn internal(cluster_state: &ClusterState) -> Vec<usize> {
+    let topics = cluster_state.topics.iter().enumerate();
+    topics.filter(|(_, topic)| topic.columns.is_internal).map(|(index, _)| index).collect()
+}
 
 fn throughput(cluster_state: &ClusterState, row: RowId) -> Option<&Throughput> {
     cluster_state.unrecorded.throughput(&topic_of(cluster_state, row)?.columns.name, cluster_state.now)

@@ -35,6 +35,7 @@ pub static TRANSACTIONS: Table = Table {
         _ => None,
     },
     fold: None,
+    topic: None,
     sort: None,
 };
 

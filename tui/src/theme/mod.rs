@@ -82,6 +82,8 @@ kr_text::named_enum! {
         Alarm = "alarm",
         /// Badge for a warning.
         Warning = "warning",
+        /// Leader that has just been elected.
+        Changed = "changed",
         /// Line at the top while an earlier moment is shown.
         Past = "past",
     }
@@ -165,7 +167,7 @@ impl Theme {
         let Some(colours) = self.colours() else {
             return match part {
                 Part::Cursor => plain.reversed().not_dim(),
-                Part::Tab | Part::Alarm | Part::Warning | Part::Past => bold.reversed(),
+                Part::Tab | Part::Alarm | Part::Warning | Part::Changed | Part::Past => bold.reversed(),
                 Part::Title | Part::Key | Part::Focus => bold,
                 Part::Head | Part::CursorAway => plain.underlined(),
                 Part::Rule => plain,
@@ -192,7 +194,17 @@ impl Theme {
             Part::Alarm if self.palette == Palette::Deuteranopia => filled((208, 16), colours.bad).bold(),
             Part::Alarm => filled((160, 231), colours.bad).bold(),
             Part::Warning => filled((221, 16), colours.warn).bold(),
+            Part::Changed => bold.fg(colours.leader).reversed(),
             Part::Past => filled((183, 16), Color::Magenta).bold(),
+        }
+    }
+
+    /// Returns the style of a cell in the selected row. Problems keep their colour; other cells take that of the row.
+    pub fn in_selected_row(&self, style: Style) -> Style {
+        match style {
+            _ if style == self.tone(Tone::Bad) => self.part(Part::Alarm),
+            _ if style == self.tone(Tone::Warn) => self.part(Part::Warning),
+            _ => Style::new(),
         }
     }
 

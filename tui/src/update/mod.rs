@@ -5,6 +5,7 @@ mod action_menu;
 mod change_dialog;
 pub mod context_switch;
 pub mod overlay;
+mod overview_keys;
 pub mod page_needs;
 pub mod record_browser;
 mod stray_text;
@@ -139,6 +140,7 @@ pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
         let height = usize::from(layout.list(model).height);
         model.list_mut().scroll(height);
     }
+    overview_keys::forget_hidden(model);
     let mut wanted = record_browser::synchronize(model);
     let focus = displayed_content(model);
     if focus != model.focus {
@@ -256,6 +258,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::Back => return record_browser::back(model).unwrap_or_else(|| back(model)),
         CommandAction::Go(screen) => open_pages(model, vec![Page::whole(screen)]),
         CommandAction::Previous => model.previous.take().into_iter().for_each(|path| open_pages(model, path)),
+        CommandAction::NextPane if overview_keys::is_open(model) => overview_keys::next_pane(model),
         CommandAction::NextPane => model.in_detail = !model.in_detail,
         CommandAction::Zoom => model.is_zoomed = !model.is_zoomed,
         CommandAction::Filter
@@ -268,6 +271,10 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::Alarms
         | CommandAction::Calls => model.overlay = overlay_of(model, what),
         CommandAction::Reverse => reverse(model),
+        CommandAction::Internal => {
+            model.shows_internal = !model.shows_internal;
+            model.rebuild();
+        }
         CommandAction::Pause
         | CommandAction::Live
         | CommandAction::Column(_)
@@ -399,6 +406,9 @@ fn move_cursor(model: &mut Model, by: isize) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
         return;
     }
+    if overview_keys::is_open(model) && overview_keys::step(model, by) {
+        return;
+    }
     let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
     model.list_mut().step(by, &cluster, table);
     model.detail_top = 0;
@@ -428,7 +438,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
         Page::Detail(Entity::Topic(name)) => Some(Page::partitions_of(name)),
         Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
         Page::Detail(_) => None,
-        Page::List { .. } => match model.list().cursor.clone() {
+        Page::List { .. } => match model.subject().cloned() {
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
             Some(Entity::Event(number)) if model.list().row().is_some_and(|row| events::folded(row) > 0) => {
                 let batch = model.cluster_state().event(number).map(|event| event.batch);
@@ -652,6 +662,13 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     if layout.detail.is_some_and(is_in) {
         model.in_detail = true;
         return Vec::new();
+    }
+    if overview_keys::is_open(model) {
+        let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
+        let was_picked = std::mem::replace(&mut model.picked, clicked.clone());
+        if clicked.is_some() || was_picked.is_some() {
+            return if clicked == was_picked { open_selected(model) } else { Vec::new() };
+        }
     }
     let rows = layout.list(model);
     if !is_in(rows) || !matches!(model.page(), Page::List { .. }) {

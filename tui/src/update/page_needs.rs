@@ -1,10 +1,10 @@
-//! Data that the pages for topics, transactions and ACLs need from the poller.
+//! Data that the overview and the pages for topics, transactions and ACLs need from the poller.
 
 use kr_monitor::poller::displayed::DisplayedContent;
 
 use crate::change::form::FormKind;
 use crate::layout::Areas;
-use crate::model::{Model, Overlay, Page, Screen};
+use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::{Entity, TransactionKey, topics};
 
 /// Maximum number of groups whose lag the page of a topic requests.
@@ -18,6 +18,9 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
         shown.measures_all = topics::MEASURED.iter().any(|column| {
             list.sort.is_some_and(|(sorted, _)| sorted == *column) || list.filter.compares(column)
         });
+    }
+    if *model.page() == Page::whole(Screen::Pulse) {
+        shown.measured = overview::measured_topics(&model.live);
     }
     let has_detail = matches!(model.page(), Page::Detail(_)) || layout.detail.is_some();
     match model.subject() {

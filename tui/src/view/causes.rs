@@ -1,11 +1,11 @@
 //! Causes of problems with their evidence and next steps: the list of alarms, and the top of each explanation.
 
-use kr_health::{Cause, Severity, Subject};
+use kr_health::{Cause, Subject};
 use kr_monitor::format::words::count_more;
 use ratatui::Frame;
 use ratatui::text::Line;
 
-use super::text::wrap;
+use super::text::{TIE, wrap};
 use super::widgets::{paragraph, window};
 use crate::cli_equivalent::in_advice;
 use crate::model::{Model, overview};
@@ -14,18 +14,13 @@ use crate::theme::{Part, Theme, Tone};
 /// Maximum number of causes in the list.
 const LISTED_MAX: usize = 200;
 
-/// Returns the marks that show the severity without colour.
-pub fn marks(cause: &Cause) -> &'static str {
-    match cause.severity {
-        Severity::Information => "?",
-        Severity::Warning => "!",
-        Severity::Error | Severity::Blocker => "!!",
-    }
-}
-
-/// Returns the title of a cause with its marks.
+/// Returns the title of a cause in the colour of its severity. An alarm has a mark, and a note says that it is one.
 pub fn title(theme: Theme, cause: &Cause) -> Line<'static> {
-    theme.line(format!("{} {}", cause.title, marks(cause)), Tone::from(cause.severity))
+    let text = match cause.is_alarm() {
+        true => format!("{}{TIE}!", cause.title),
+        false => format!("note: {}", cause.title),
+    };
+    theme.line(text, Tone::from(cause.severity))
 }
 
 /// Returns the line for a cluster without alarms.

@@ -16,11 +16,11 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::causes;
-use super::text::{TIE, outdated, outdated_remark, section, shorten_middle, wrap};
+use super::text::{TIE, changed, outdated, outdated_remark, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::layout::PANE_MARGIN;
 use crate::model::{Model, Page};
-use crate::tables::{Entity, brokers, events, partitions};
+use crate::tables::{Entity, brokers, events, partitions, recent};
 use crate::theme::{Part, Tone};
 
 /// Draws the details of an object, as a page or beside a list.
@@ -88,14 +88,15 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     };
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
     let min = cluster.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
-    let mut line = theme.span(health.word(), partitions::tone(health))
+    let isr = changed(theme, recent::isr(cluster, topic_partition), ids(partition.isr));
+    let mut line = theme.span(health.label(), partitions::tone(health))
         + theme.dim(format!("  leader{TIE}"))
-        + theme.span(leader, Tone::Leader)
+        + theme.span(changed(theme, recent::leader(cluster, topic_partition), leader), Tone::Leader)
         + theme.plain(preferred)
         + theme.dim(format!("  epoch{TIE}"))
-        + theme.plain(epoch)
+        + theme.plain(changed(theme, recent::epoch(cluster, topic_partition), epoch))
         + theme.dim(format!("  ISR{TIE}"))
-        + theme.span(ids(partition.isr), partitions::tone(health))
+        + theme.span(isr, partitions::tone(health))
         + theme.dim(format!("  replicas{TIE}"))
         + theme.plain(ids(partition.replicas))
         + theme.dim(format!("  min.isr{TIE}"))
@@ -141,8 +142,9 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
         };
         add(lines, theme.line(text, Tone::Plain), width, 0);
     }
-    for finding in all {
-        let title = format!("Why? ({})", finding.confidence.name());
+    for (index, finding) in all.into_iter().enumerate() {
+        let question = if index == 0 { "Why?" } else { "Why else?" };
+        let title = format!("{question} ({})", finding.confidence.name());
         lines.push(section(theme, title, width));
         for (index, evidence) in finding.evidence.iter().enumerate() {
             let when = evidence.when.map_or(String::new(), |when| format!("{} ", cluster.zone.when(when)));
@@ -177,7 +179,7 @@ fn event_line(model: &Model, event: &kr_monitor::event::Event, with_subject: boo
     let kind = event.change.kind();
     let subject = if with_subject { format!("{}: ", events::subject(&event.change)) } else { String::new() };
     theme.span(format!("{} ", cluster.zone.when(event.when)), Tone::Dim)
-        + theme.span(format!("{:<7} ", kind.word()), events::tone(kind))
+        + theme.span(format!("{} ", theme.symbols().bullet), events::tone(kind))
         + theme.plain(format!("{subject}{}", events::describe_event(&event.change)))
 }
 
@@ -190,9 +192,9 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
         return lines;
     };
-    let (state, tone) = brokers::state(cluster, broker);
+    let (_, tone) = brokers::state(cluster, broker);
     let rack = broker.rack.as_deref().unwrap_or("none");
-    let mut head = theme.span(state.text().unwrap_or_default(), tone)
+    let mut head = theme.span(brokers::label(cluster, broker), tone)
         + theme.plain(format!("  {}  rack {rack}", broker.address));
     if cluster.controller() == Some(id) {
         head += theme.span("  active controller", Tone::Leader);
@@ -238,7 +240,7 @@ fn describe_reachability(reach: &Reachability) -> String {
     match reach {
         Reachability::Answers(took) => format!("answers in {}", format::span(*took)),
         Reachability::Refused => "refused: the host answers, the port is closed".to_owned(),
-        Reachability::Silent(after) => format!("silent for {}", format::span(*after)),
+        Reachability::Silent(after) => format!("no answer for {}", format::span(*after)),
         Reachability::Stuck(after) => format!("connects, no answer for {}", format::span(*after)),
         Reachability::Failed(error) => error.to_string(),
     }
@@ -249,9 +251,9 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     if is_fenced {
         let load = cluster.loads.get(&id).copied().unwrap_or_default();
         let text = format!(
-            "missing from {} ISRs; in the whole cluster {} partitions below min ISR, {} offline",
-            format::count(load.lagging),
-            cluster.counts.under_min,
+            "missing from {}; in the whole cluster {} below min ISR, {} offline",
+            format::counted(load.lagging, "ISR"),
+            counted(cluster.counts.under_min, "partition"),
             cluster.counts.offline
         );
         add(lines, theme.line(text, Tone::Plain), width, 0);
@@ -292,7 +294,7 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
                 let free = directory
                     .usable_bytes
                     .map_or(String::new(), |free| format!(", {} free", format::bytes(free)));
-                let error = directory.error.as_deref().map_or(String::new(), |error| format!("  {error} !!"));
+                let error = directory.error.as_deref().map_or(String::new(), |error| format!("  {error} !"));
                 let tone = if directory.error.is_some() { Tone::Bad } else { Tone::Plain };
                 let text = format!(
                     "{}  {} in {}{free}{error}",

@@ -9,6 +9,7 @@ use crate::layout::below;
 use crate::model::Model;
 use crate::tables::RowId;
 use crate::tables::events::{self, EVENTS, EXPANDS};
+use crate::theme::Tone;
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -16,12 +17,14 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let inner = Pane::new(theme, "Events").hint("all on page 7").draw(frame, area);
     let room = usize::from(inner.height.saturating_sub(1));
     let newest = events::newest(&model.cluster_state().event_groups, room);
-    let columns = ["time", "kind", "subject", "what"].map(|id| EVENTS.column(id).expect("it is a column"));
+    let columns = ["time", "subject", "what"].map(|id| EVENTS.column(id).expect("it is a column"));
     let cells = |row: &RowId| {
         let mut cells = columns.map(|column| cell(model, column, *row));
         cells[0] = theme.dim(cells[0].content.clone());
+        let event = model.cluster_state().event(events::number(*row));
+        cells[1].style = theme.tone(event.map_or(Tone::Plain, |event| events::tone(event.change.kind())));
         // These rows cannot be selected.
-        cells[3] = theme.plain(cells[3].content.trim_end_matches(EXPANDS));
+        cells[2] = theme.plain(cells[2].content.trim_end_matches(EXPANDS));
         cells.to_vec()
     };
     let headings = columns.map(|column| heading(column, None)).to_vec();

@@ -138,7 +138,7 @@ impl GroupPage<'_> {
         let report = self.track.report();
         let mut state = Line::default();
         if let Some(status) = groups::status(cluster, self.id) {
-            state += theme.span(format!("{} {}  ", theme.symbols().bullet, status.word), status.tone);
+            state += theme.span(format!("{} {}  ", theme.symbols().bullet, status.label()), status.tone);
         }
         state += theme.span(&*detail.state, groups::state_tone(&detail.state));
         let since = report.map(|report| report.state_since);

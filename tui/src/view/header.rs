@@ -1,7 +1,7 @@
 //! Line at the top: the cluster, the state of the displayed data, alarms and the time.
 //!
 //! ```text
-//!  kr  dev-3 [DEV] 4.1  * LIVE age 0.4s  polled  6 requests/s  11.2 KB/s     2 alarms !!  12:04:31
+//!  kr  dev-3 [DEV] 4.1  * LIVE age 0.4s  controller 2, epoch 7  polled     2 alarms !  12:04:31
 //! ```
 //! The state is never left out. While an earlier moment is shown, the whole line has a colour of its own.
 
@@ -19,7 +19,7 @@ use ratatui::text::{Line, Span};
 
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
-use super::{causes, contexts};
+use super::{contexts, quorum};
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
@@ -29,6 +29,8 @@ use crate::theme::{Part, Tone};
 const ANSWERED_AFTER_S: u64 = 3;
 /// Width that the name of the cluster keeps on the narrowest screen.
 const NAME_WIDTH_MIN: usize = 16;
+/// Minimum width of the screen to show the age of current data.
+const AGE_WIDTH_MIN: u16 = 100;
 /// Name of the program.
 const LOGO: &str = " kr ";
 
@@ -77,7 +79,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             *short = named;
         }
     }
-    facts.extend(traffic(model).into_iter().map_while(|fact| room.take([fact])));
+    facts.extend(room.take(quorum::short_forms(model)));
+    facts.extend(sources(model).into_iter().map_while(|fact| room.take([fact])));
 
     let name = shorten_middle(&name, name_width as u16, theme.symbols().cut);
     let mut left = match (contexts::badge(model, &format!("{}{name} ", logo(model))), is_past) {
@@ -146,22 +149,21 @@ fn current_alarms(model: &Model) -> &[Cause] {
 }
 
 fn badge(alarms: &[Cause]) -> Part {
-    if alarms.first().is_some_and(|worst| worst.severity == Severity::Error) {
+    if alarms.first().is_some_and(|worst| worst.severity >= Severity::Error) {
         Part::Alarm
     } else {
         Part::Warning
     }
 }
 
-/// Formats alarms as `3 alarms !!`, or with the worst one as `1 partition offline !! +2 alarms`.
+/// Formats alarms as `3 alarms !`, or with the worst one as `broker 2 is down ! +2 alarms`.
 fn alarm_text(model: &Model, alarms: &[Cause], is_named: bool) -> String {
     let Some(worst) = alarms.first() else { return String::new() };
-    let marks = causes::marks(worst);
     let now = if model.frozen.is_some() && model.playback.replay.is_none() { "now: " } else { "" };
     match alarms.len() as i64 {
-        1 if is_named => format!(" {now}{} {marks} ", worst.title),
-        all if is_named => format!(" {now}{} {marks} +{} ", worst.title, format::counted(all - 1, "alarm")),
-        all => format!(" {now}{} {marks} ", format::counted(all, "alarm")),
+        1 if is_named => format!(" {now}{} ! ", worst.title),
+        all if is_named => format!(" {now}{} ! +{} ", worst.title, format::counted(all - 1, "alarm")),
+        all => format!(" {now}{} ! ", format::counted(all, "alarm")),
     }
 }
 
@@ -185,21 +187,20 @@ fn restrictions(model: &Model) -> Vec<String> {
     model.settings.is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
 }
 
-/// Describes the data source and its cost.
-fn traffic(model: &Model) -> Vec<String> {
+/// Describes where the data comes from, and whether it is recorded.
+fn sources(model: &Model) -> Vec<String> {
     let traffic = &model.live.traffic;
     let source = match (traffic.is_exact, traffic.is_stretched) {
         (true, _) => "from the metadata log",
         (false, false) => "polled",
         (false, true) => "polled less often",
     };
-    let cost = format!("{} requests/s, {}/s", traffic.requests, format::bytes(traffic.bytes));
     let recorded = traffic.recorded.map(|bytes| match bytes {
         // The file contains only its header.
         ..1000 => "recording".to_owned(),
         bytes => format!("recording {}", format::bytes(bytes)),
     });
-    [source.to_owned(), cost].into_iter().chain(recorded).collect()
+    [source.to_owned()].into_iter().chain(recorded).collect()
 }
 
 /// Returns true if the moment of an event is shown, which requires milliseconds.
@@ -248,7 +249,9 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
                 }
                 false => ("STALE", Tone::Warn),
             };
-            (word, format!(" age {}", age(oldest)), tone)
+            // On a narrow screen, the controller is more important than the age of current data.
+            let has_age = tone != Tone::Good || model.size.0 >= AGE_WIDTH_MIN;
+            (word, if has_age { format!(" age {}", age(oldest)) } else { String::new() }, tone)
         }
     };
     let bullet = model.theme.symbols().bullet;

@@ -42,6 +42,9 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let inner = Pane::new(theme, "Effects").draw(frame, area);
         let text = match model.frozen {
             Some(_) => "no faults up to this moment",
+            None if cluster.lab.nodes.iter().any(|node| &*node.state != "running") => {
+                "A node was stopped or paused from outside this page. Page 7 has the events, and H undoes all faults."
+            }
             None => {
                 "No faults yet. Select a node and press a key from the bottom line to inject one. \
                  Its effects are listed here."
@@ -101,9 +104,9 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     let counts = report.counts;
     let bad = |count: u64, name: &str| {
-        let marks = if count > 0 { "!! " } else { "" };
+        let mark = if count > 0 { " !" } else { "" };
         let tone = if count > 0 { Tone::Bad } else { Tone::Good };
-        (format!("{marks}{} {name}", format::count(count as i64)), tone)
+        (format!("{} {name}{mark}", format::count(count as i64)), tone)
     };
     let mut first = Line::default();
     for (text, tone) in [

@@ -2,16 +2,18 @@
 
 use kr_monitor::format::{self, words};
 use kr_monitor::snapshot::HiddenLists;
+use kr_monitor::state::health::{Counts, Health};
+use kr_text::count::counted;
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 
 use super::header::page_age;
-use super::text::{outdated, wrap};
+use super::text::{changed, outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 use crate::layout::{self, PANE_MARGIN};
-use crate::model::{Model, Screen};
+use crate::model::{Model, Screen, overview};
 use crate::tables::{Column, Field, RowId};
 use crate::theme::{Part, Tone};
 
@@ -34,15 +36,20 @@ pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
     let cluster = model.cluster_state();
     let value = (column.value)(cluster, row);
     let tone = (column.tone)(cluster, row);
-    if matches!(value, Field::Missing(_)) {
-        return model.theme.span(format_value(value), if tone == Tone::Plain { Tone::Dim } else { tone });
+    let is_missing = matches!(value, Field::Missing(_));
+    let before = (column.before)(cluster, row);
+    let is_new_leader = before.is_some() && tone == Tone::Leader;
+    let label = (column.label)(cluster, row).unwrap_or_else(|| format_value(value));
+    let mut text = changed(model.theme, before, label);
+    if is_missing {
+        return model.theme.span(text, if tone == Tone::Plain { Tone::Dim } else { tone });
     }
-    let mut text = format_value(value);
     if (column.is_lower_bound)(cluster, row) {
         text.insert(0, '>');
     }
     match (column.age)(cluster, row) {
         Some(age) => model.theme.dim(format!("{text} ({} old)", format::seconds(age))),
+        None if is_new_leader => model.theme.span(text, Part::Changed),
         None => model.theme.span(text, tone),
     }
 }
@@ -88,28 +95,38 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
         mark.into_iter().chain(chosen.iter().map(|index| cell(model, wanted[*index], *row))).collect()
     };
     let top = list.top.min(list.rows.len().saturating_sub(1));
-    let is_focused = !model.in_detail && model.overlay.is_none();
+    let is_selected = model.subject() == list.cursor.as_ref();
+    let is_focused = is_selected && !model.in_detail && model.overlay.is_none();
     let rows = DataTable::new(theme, headings, list.rows.iter().skip(top).take(height).map(cells).collect())
         .scrolled(top, list.rows.len())
-        .selected(Some(list.position))
+        .selected(is_selected.then_some(list.position))
         .focused(is_focused);
-    let left_out = wanted.len() + mark_columns - rows.columns_within(inner.width);
-    pane.hint(hidden_parts(model, inner, left_out)).focused(is_focused).draw(frame, area);
+    pane.remark(internal_topics(model)).hint(list.out_of_sight(height)).focused(is_focused).draw(frame, area);
     rows.draw(frame, inner);
 }
 
-/// Describes the rows and the columns that do not fit, as far as there is room for that.
-fn hidden_parts(model: &Model, table: Rect, columns: usize) -> String {
-    let rows = model.list().out_of_sight(usize::from(table.height.saturating_sub(1)));
-    if columns == 0 || model.list().rows.is_empty() {
-        return rows;
+/// Returns the line that stands for the folded internal topics, with their worst state.
+pub fn internal_topics(model: &Model) -> Line<'static> {
+    let (theme, cluster, list) = (model.theme, model.cluster_state(), model.list());
+    if !list.has_folded() {
+        return Line::default();
     }
-    let separator =
-        if rows.is_empty() { String::new() } else { format!(" {} ", model.theme.symbols().separator) };
-    let both = format!("{rows}{separator}no room for {}", format::counted(columns as i64, "column"));
-    let can_zoom = layout::Areas::of(model).is_some_and(|areas| areas.detail.is_some());
-    let advice = format!("{both}; {}", if can_zoom { "z zooms" } else { "c hides others" });
-    [advice, both].into_iter().find(|text| text.len() + 2 <= usize::from(table.width)).unwrap_or(rows)
+
+    let summaries: Vec<_> = list.folded_topics.iter().filter_map(|index| cluster.summary(*index)).collect();
+    let counts: Counts = summaries.iter().map(|summary| summary.counts).sum();
+    let worst = summaries.iter().map(|summary| summary.worst()).max().unwrap_or(Health::Well);
+    let of_all =
+        |count: usize| format!("{count} of {} {}", counted(counts.partitions, "partition"), worst.label());
+    let state = match worst {
+        Health::Offline => theme.span(of_all(counts.offline), Tone::Bad),
+        Health::UnderMin => theme.span(of_all(counts.under_min), Tone::Bad),
+        Health::UnderReplicated => theme.span(of_all(counts.under_replicated), Tone::Warn),
+        _ if overview::doubt(cluster).is_some() => theme.dim("state unknown"),
+        _ => theme.span("ok", Tone::Good),
+    };
+    theme.span("i", Part::Key)
+        + theme.dim(format!(" unfolds {}: ", counted(summaries.len(), "internal topic")))
+        + state
 }
 
 /// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.
@@ -118,7 +135,7 @@ pub fn pane(model: &Model) -> Pane {
     let total = format::count(list.total as i64);
     let mut pane = match list.filter.is_empty() {
         _ if list.total == 0 && unrecorded::why_unknown(model).is_some() => Pane::new(theme, name),
-        true => Pane::new(theme, format!("{name}: {total}")),
+        true => Pane::new(theme, format!("{name}: {}", format::count(list.total_without_folded as i64))),
         false => Pane::new(theme, format!("{name}: {} of {total}", format::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
     };
@@ -182,6 +199,7 @@ pub fn draw_why_empty(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             Some(_) => "no visible groups".to_owned(),
             None => "no groups".to_owned(),
         },
+        Screen::Topics | Screen::Partitions if model.list().has_folded() => "only internal topics".to_owned(),
         Screen::Topics | Screen::Partitions if cluster.topics_as_of.is_some() => {
             if cluster.diagnosis.hidden.topics.is_some() { "no visible topics" } else { "no topics" }
                 .to_owned()

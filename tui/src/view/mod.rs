@@ -55,6 +55,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     if let Some(area) = layout.events {
         events::draw(frame, model, area);
     }
+    if let Some(area) = layout.terms {
+        quorum::draw_terms(frame, model, area);
+    }
     if let Some(area) = layout.timeline {
         timeline::draw(frame, model, area);
     }

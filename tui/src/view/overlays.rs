@@ -49,9 +49,13 @@ fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
     let entry = |keys: &str, text: String| {
         wrap(theme.span(format!("{keys:<19} "), Part::Key) + theme.plain(text), area.width, 20)
     };
+    let (own, others): (Vec<&Command>, Vec<&Command>) =
+        COMMANDS.iter().partition(|command| command.is_of_page(model));
+    let groups = others.chunk_by(|one, other| one.group == other.group);
+    let sections = groups.map(|commands| (commands[0].group, commands));
     let mut lines = Vec::new();
-    for commands in COMMANDS.chunk_by(|one, other| one.group == other.group) {
-        lines.push(section(theme, commands[0].group, area.width));
+    for (title, commands) in std::iter::once(("This page", &own[..])).chain(sections) {
+        lines.push(section(theme, title, area.width));
         for command in commands {
             let danger = match command.danger {
                 CommandRisk::Looks => String::new(),
@@ -137,7 +141,9 @@ fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool)
 fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
     let (theme, cluster, screen) = (model.theme, &model.live, frame.area());
     let size = (screen.width.min(120), screen.height - 4);
-    let area = window(frame, theme, size, "Requests", "up and down scroll, esc closes");
+    let cost = &cluster.traffic;
+    let title = format!("Requests of this screen: {}/s, {}/s", cost.requests, format::bytes(cost.bytes));
+    let area = window(frame, theme, size, &title, "up and down scroll, esc closes");
     let failures = cluster.failures.values().flat_map(|failure| {
         let node = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
         let at = cluster.zone.clock(failure.at);

@@ -3,6 +3,7 @@
 use kr_health::Cause;
 use kr_health::Data;
 use kr_monitor::format;
+use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::snapshot::{HiddenLists, Time};
 use kr_monitor::state::ClusterState;
 use ratatui::Frame;
@@ -13,8 +14,9 @@ use super::text::{self, TIE, wrap};
 use super::widgets::{DataTable, Pane, paragraph};
 use super::{causes, list, quorum};
 use crate::layout::{self, PANE_MARGIN, below};
-use crate::model::{Model, Screen, overview};
-use crate::tables::{Column, RowId};
+use crate::model::overview::{self, WriteRate};
+use crate::model::{Model, Screen};
+use crate::tables::{Column, Entity, RowId};
 use crate::theme::{Theme, Tone};
 
 /// Columns of the small tables, each with the order in which it is dropped.
@@ -102,9 +104,9 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         alarms.is_empty().then(|| causes::verdict(model)).into_iter().collect();
     let has_problems = counts.iter().any(|count| count.tone >= Tone::Warn);
     let (listed, left_out) =
-        alarm_lines(theme, alarms, inner.width, if has_problems { (room / 2).max(1) } else { room });
+        alarm_lines(theme, alarms, inner.width, room.saturating_sub(usize::from(has_problems)));
     lines.extend(listed);
-    lines.extend(count_lines(theme, counts, inner.width, room - lines.len()));
+    lines.extend(count_lines(theme, counts, inner.width, room.saturating_sub(lines.len())));
     lines.extend((lines.len() < room).then(|| health_bar(model, inner.width)));
     pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);
@@ -136,15 +138,18 @@ fn more_alarms(alarms: &[Cause], left_out: usize) -> String {
     }
 }
 
-/// Returns the lines of the first alarms, and the number of the others. They are wrapped if all of them fit that way.
+/// Returns the lines of the first alarms that fit as a whole, and the number of the others. The worst one is always
+/// shown.
 fn alarm_lines(theme: Theme, alarms: &[Cause], width: u16, room: usize) -> (Vec<Line<'static>>, usize) {
-    let line = |alarm: &Cause| causes::title(theme, alarm);
-    let wrapped: Vec<Line<'static>> =
-        alarms.iter().take(room + 1).flat_map(|alarm| wrap(line(alarm), width, 2)).collect();
-    match wrapped.len() <= room {
-        true => (wrapped, 0),
-        false => (alarms.iter().take(room).map(line).collect(), alarms.len().saturating_sub(room)),
+    let mut lines = Vec::new();
+    for (index, alarm) in alarms.iter().enumerate() {
+        let wrapped = wrap(causes::title(theme, alarm), width, 2);
+        if index > 0 && lines.len() + wrapped.len() > room {
+            return (lines, alarms.len() - index);
+        }
+        lines.extend(wrapped);
     }
+    (lines, 0)
 }
 
 /// Number of partitions in a state.
@@ -191,7 +196,7 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
         0 => PartitionCount { number: "0".to_owned(), state: state.to_owned(), tone: Tone::Dim },
         _ => PartitionCount { number: format::count(number as i64), state: format!("{state}{marks}"), tone },
     };
-    let mut under_min = of(counts.under_min, "below min ISR", " !!", Tone::Bad);
+    let mut under_min = of(counts.under_min, "below min ISR", " !", Tone::Bad);
     // An unknown number must not be shown as zero.
     if counts.unknown_min > 0 {
         under_min.state += &format!(" ({} unknown)", format::count(counts.unknown_min as i64));
@@ -210,9 +215,9 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
             "",
             Tone::Plain,
         ),
-        of(counts.offline, "offline", " !!!", Tone::Bad),
+        of(counts.offline, "offline", " !", Tone::Bad),
     ];
-    all.extend((stranded > 0).then(|| of(stranded, "led by silent brokers", " !!!", Tone::Bad)));
+    all.extend((stranded > 0).then(|| of(stranded, "whose leader does not answer", " !", Tone::Bad)));
     all.extend([
         under_min,
         of(counts.under_replicated, "under-replicated", " !", Tone::Warn),
@@ -227,23 +232,12 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
 fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (DataTable, String) {
     let (cluster, table) = (model.cluster_state(), screen.table());
     let columns: Vec<_> = columns.iter().filter_map(|(id, rank)| Some((table.column(id)?, *rank))).collect();
-    let mut rows = (table.rows)(cluster);
-    let room = usize::from(area.height.saturating_sub(1));
-    let hint = match rows.len().saturating_sub(room) {
+    let rows = overview::excerpt(cluster, screen, usize::from(area.height.saturating_sub(1)));
+    let hint = match (table.rows)(cluster).len() - rows.len() {
         0 => String::new(),
-        more => {
-            let severity = |row: &RowId| {
-                let tones = columns.iter().map(|(column, _)| (column.tone)(cluster, *row));
-                std::cmp::Reverse(tones.filter(|tone| matches!(tone, Tone::Warn | Tone::Bad)).max())
-            };
-            // A cluster can have thousands of groups, and few of them compete for the first rows.
-            rows.retain(|row| {
-                screen != Screen::Groups || (row.0 as usize) < room || !cluster.is_group_calm(row.0 as usize)
-            });
-            rows.sort_by_cached_key(severity);
-            format!("{} more on page {}", format::count(more as i64), screen as usize + 1)
-        }
+        more => format!("{} more on page {}", format::count(more as i64), screen as usize + 1),
     };
+    let is_picked = |row: &RowId| model.picked.is_some() && (table.entity)(cluster, *row) == model.picked;
     // With enough room, columns keep their place when values change.
     let heading = |(column, rank): &(&Column, u8)| {
         let heading = list::heading(column, None).rank(*rank);
@@ -251,7 +245,8 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (Data
     };
     let headings = columns.iter().map(heading).collect();
     let cells = |row: &RowId| columns.iter().map(|(column, _)| list::cell(model, column, *row)).collect();
-    (DataTable::new(model.theme, headings, rows.iter().take(room).map(cells).collect()), hint)
+    let data = DataTable::new(model.theme, headings, rows.iter().map(cells).collect());
+    (data.selected(rows.iter().position(is_picked)), hint)
 }
 
 fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -280,8 +275,24 @@ fn draw_brokers(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         Some(_) => format!("Brokers: {}", model.cluster_state().brokers().len()),
         None => "Brokers".to_owned(),
     };
-    let inner = Pane::new(model.theme, title).note(age(model, None)).hint(hint).draw(frame, area);
+    let room = usize::from(area.width).saturating_sub(title.len() + 6);
+    let pane = Pane::new(model.theme, title)
+        .subtitle(model.theme.plain(traffic(model.cluster_state(), room)))
+        .note(age(model, None))
+        .hint(if hint.is_empty() { "tab selects".to_owned() } else { hint })
+        .focused(matches!(model.picked, Some(Entity::Broker(_))));
+    let inner = pane.draw(frame, area);
     table.draw(frame, inner);
+}
+
+/// Formats the writes of producers as `  1,200 records/s, 600 KB/s`, as far as there is room.
+fn traffic(cluster: &ClusterState, room: usize) -> String {
+    let bound = |rate: WriteRate| if rate.is_complete { "" } else { ">" };
+    let Some(records) = overview::write_rate(cluster, WriteUnit::Records) else { return String::new() };
+    let short = format!("  {}{} records/s", bound(records), format::per_second(records.per_second));
+    let long = overview::write_rate(cluster, WriteUnit::Bytes)
+        .map(|bytes| format!("{short}, {}{}/s", bound(bytes), format::bytes(bytes.per_second as u64)));
+    long.into_iter().chain([short]).find(|text| text.len() <= room).unwrap_or_default()
 }
 
 fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -298,6 +309,7 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let inner = Pane::new(theme, format!("Groups: {}{extent}", format::count(groups.len() as i64)))
         .note(text::outdated(theme, cluster.group_list_age()))
         .hint(hint)
+        .focused(matches!(model.picked, Some(Entity::Group(_))))
         .draw(frame, area);
     match groups.is_empty() {
         true => {
@@ -313,10 +325,11 @@ fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let title = format!("Worst partitions: {}", format::count(list.rows.len() as i64));
         return list::draw(frame, model, Pane::new(theme, title).note(age(model, None)), area);
     }
-    let inner = Pane::new(theme, "Worst partitions").draw(frame, area);
+    let inner = Pane::new(theme, "Worst partitions").remark(list::internal_topics(model)).draw(frame, area);
     let excused = cluster.excused();
     let mut lines = vec![match overview::doubt(cluster) {
         Some(doubt) => theme.line(doubt, if cluster.topics_as_of.is_some() { Tone::Warn } else { Tone::Dim }),
+        None if list.has_folded() => theme.line("only in internal topics", Tone::Plain),
         None if excused.contains(Data::Replicas) => theme.line("none: all partitions are online", Tone::Good),
         None => theme.line("none: all partitions are online and in sync", Tone::Good),
     }];

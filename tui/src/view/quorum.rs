@@ -1,6 +1,6 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
+//! Also the pane with the recent controller epochs.
 
-use kr_monitor::event::EventTime;
 use kr_monitor::format::words::{ids, text_or};
 use kr_monitor::snapshot::{Mode, Quorum};
 use kr_monitor::{explain, format};
@@ -9,9 +9,10 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::text::wrap;
-use super::widgets::paragraph;
+use super::text::{changed, wrap};
+use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::model::Model;
+use crate::tables::recent::{self, known_time};
 use crate::theme::{Theme, Tone};
 
 /// Draws the lines above the table of replicas.
@@ -40,18 +41,11 @@ pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
     let Some(quorum) = cluster.known_quorum() else {
         return without_quorum_data(model).into_iter().flat_map(|line| wrap(line, width, 0)).collect();
     };
-    let since = cluster.terms.front().and_then(|term| match term.since {
-        EventTime::Between(from, _) if from.0 <= 0 => None,
-        when => Some(format!("  since {}", cluster.zone.moment(when.latest(), cluster.now))),
-    });
-    let before = cluster.terms.get(1).map(|before| {
-        format!("  (before: {}, epoch {})", text_or(before.leader, "none"), text_or(before.epoch, "?"))
-    });
+    let start = cluster.terms.front().and_then(|term| known_time(term.since));
+    let since = start.map(|start| format!("  since {}", cluster.zone.moment(start, cluster.now)));
     let mut first = leader(model, quorum, width);
-    for text in since.into_iter().chain(before) {
-        if first.width() + text.len() <= usize::from(width) {
-            first.push_span(theme.dim(text));
-        }
+    if let Some(since) = since.filter(|since| first.width() + since.len() <= usize::from(width)) {
+        first.push_span(theme.dim(since));
     }
     std::iter::once(first).chain(wrap(margin(model), width, 0)).collect()
 }
@@ -67,14 +61,65 @@ pub fn members(model: &Model) -> Option<Line<'static>> {
 /// Returns the active controller and its epoch. If the quorum does not respond, returns the last known one.
 fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
     let theme = model.theme;
-    let leader = text_or(quorum.leader, "none !!!");
-    let needed = if model.cluster_state().is_quorum_lost() { 46 } else { 34 };
-    let label = theme.plain(if width < needed { "Controller " } else { "Active controller " });
-    let line = match model.cluster_state().is_quorum_lost() {
-        false => label + theme.span(leader, Tone::Leader),
-        true => label + theme.span("? !!!", Tone::Bad) + theme.plain(format!("  last {leader}")),
+    let (leader, epoch) = leader_and_epoch(model, quorum);
+    let rest = match model.cluster_state().is_quorum_lost() {
+        true => theme.span("unknown !", Tone::Bad) + theme.plain(format!(" was {leader}, epoch {epoch}")),
+        false if quorum.leader.is_none() => {
+            theme.span(format!("{leader} !"), Tone::Bad) + theme.plain(format!(", epoch {epoch}"))
+        }
+        false => theme.span(leader, Tone::Leader) + theme.plain(format!(", epoch {epoch}")),
     };
-    line + theme.plain(format!(", epoch {}", text_or(quorum.epoch, "?")))
+    let label = "Active controller ";
+    let label = if label.len() + rest.width() <= usize::from(width) { label } else { "Controller " };
+    std::iter::once(theme.plain(label)).chain(rest.spans).collect()
+}
+
+/// Formats the active controller and its epoch, with their earlier values after a recent election.
+fn leader_and_epoch(model: &Model, quorum: &Quorum) -> (String, String) {
+    let before = recent::term(model.cluster_state());
+    let leader = before.filter(|term| term.leader != quorum.leader).map(|term| text_or(term.leader, "none"));
+    let epoch = before.filter(|term| term.epoch != quorum.epoch).map(|term| text_or(term.epoch, "?"));
+    (
+        changed(model.theme, leader, text_or(quorum.leader, "none")),
+        changed(model.theme, epoch, text_or(quorum.epoch, "?")),
+    )
+}
+
+/// Returns the forms of the active controller and its epoch for the header, longest first.
+pub fn short_forms(model: &Model) -> Vec<String> {
+    let cluster = model.cluster_state();
+    let is_current = !cluster.is_quorum_lost() && cluster.lost_since().is_none();
+    let Some(quorum) = cluster.known_quorum().filter(|_| is_current) else { return Vec::new() };
+    let (leader, epoch) = leader_and_epoch(model, quorum);
+    vec![format!("controller {leader}, epoch {epoch}"), format!("controller epoch {epoch}")]
+}
+
+/// Draws the recent controller epochs with their leaders and durations, newest first.
+pub fn draw_terms(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let inner = Pane::new(theme, "Controller epochs").draw(frame, area);
+    let mut end = Some(cluster.now);
+    let mut rows = Vec::new();
+    for term in cluster.terms.iter().take(usize::from(inner.height)) {
+        let start = known_time(term.since);
+        let duration = start.zip(end).map(|(start, end)| format::span(end.since(start)));
+        let remark = if rows.is_empty() && duration.is_some() { " so far" } else { "" };
+        rows.push(vec![
+            theme.plain(text_or(term.epoch, "?")),
+            theme.span(text_or(term.leader, "none"), Tone::Leader),
+            theme.plain(text_or(start.map(|start| cluster.zone.moment(start, cluster.now)), "unknown")),
+            theme.plain(text_or(duration, "unknown") + remark),
+        ]);
+        end = start;
+    }
+
+    let headings = vec![
+        Heading::right("EPOCH"),
+        Heading::right("LEADER"),
+        Heading::left("SINCE"),
+        Heading::left("DURATION"),
+    ];
+    DataTable::new(theme, headings, rows).draw(frame, inner);
 }
 
 /// Returns the number of controller failures that the quorum tolerates.
@@ -88,21 +133,22 @@ pub fn margin(model: &Model) -> Line<'static> {
         return no_answer(theme);
     }
     let verdict = match margin.can_fail() {
-        None => theme.span("NO MAJORITY !!!", Tone::Bad),
+        None => theme.span("no majority !", Tone::Bad),
         // One or two voters never tolerate a failure, so that is not an alarm.
         Some(0) if margin.lost.is_empty() => theme.span(margin.describe(), Tone::Note),
-        Some(0) => theme.span(format!("{} !!", margin.describe()), Tone::Bad),
+        Some(0) => theme.span("no more may fail !", Tone::Bad),
         Some(_) => theme.span(margin.describe(), Tone::Good),
     };
-    let mut line = theme.plain(format!("{} of {} in sync: ", margin.current(), margin.voters)) + verdict;
-    if !margin.lost.is_empty() {
-        line.push_span(theme.span(format!("  lost: {}", ids(&margin.lost)), Tone::Warn));
-    }
-    line
+    let absent = match margin.lost.len() {
+        0 => String::new(),
+        1 => format!(", without node {}", ids(&margin.lost)),
+        _ => format!(", without nodes {}", ids(&margin.lost)),
+    };
+    theme.plain(format!("{} of {} in sync{absent}: ", margin.current(), margin.voters)) + verdict
 }
 
 fn no_answer(theme: Theme) -> Line<'static> {
-    theme.line("THE QUORUM DOES NOT ANSWER !!!", Tone::Bad)
+    theme.line("the quorum does not answer !", Tone::Bad)
 }
 
 /// Describes a cluster without quorum data.

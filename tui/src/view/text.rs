@@ -23,6 +23,14 @@ pub fn columns_of(text: &str) -> usize {
     if is_printable_ascii(text) { text.len() } else { text.width() }
 }
 
+/// Formats a value as `1→2` if it has an earlier one.
+pub fn changed(theme: Theme, before: Option<String>, now: String) -> String {
+    match before {
+        Some(before) => format!("{before}{}{now}", theme.symbols().arrow),
+        None => now,
+    }
+}
+
 /// Returns the heading of a section within a pane.
 pub fn section(theme: Theme, title: impl AsRef<str>, width: u16) -> Line<'static> {
     let title = theme.span(format!("{} ", title.as_ref()), Part::Title);

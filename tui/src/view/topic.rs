@@ -122,7 +122,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),
         ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
     ];
-    let mut line = Line::from(theme.span(health.word(), partitions::tone(health)));
+    let mut line = Line::from(theme.span(health.label(), partitions::tone(health)));
     for (label, value) in facts.into_iter().filter_map(|(label, value)| Some((label, value?))) {
         line.extend([
             theme.dim(format!("  {label}{TIE}")),
@@ -305,7 +305,7 @@ fn partition_table(model: &Model, topic: &TopicEntry, width: u16) -> Vec<Line<'s
             theme.plain(text_or(partition.epoch, "?")),
             theme.span(ids(partition.isr), partitions::tone(health)),
             theme.plain(ids(partition.replicas)),
-            theme.span(health.word(), partitions::tone(health)),
+            theme.span(health.label(), partitions::tone(health)),
         ]
     });
     let mut lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);

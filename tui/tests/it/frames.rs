@@ -105,7 +105,7 @@ fn first_frame_needs_no_broker() {
 #[test]
 fn small_window_still_shows_the_worst_alarm() {
     let mut robot = Robot::new(40, 5, Palette::Mono);
-    robot.expect("terminal too small: 60x15 needed").expect("broker 2 is down !!");
+    robot.expect("terminal too small: 60x15 needed").expect("broker 2 is down !");
 }
 
 #[test]
@@ -162,10 +162,10 @@ fn overview_at_80x24_shows_five_brokers_the_quorum_and_groups() {
         seen.value.brokers.push(broker);
     }
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(seen))));
-    for text in ["1  up", "2  FENCED !", "3  up", "4  up", "5  up", "Active controller 3", "2 of 3 in sync"] {
+    for text in ["1  up", "2  down !", "3  up", "4  up", "5  up", "Active controller 3", "2 of 3 in sync"] {
         robot.expect(text);
     }
-    robot.expect("GROUP").expect("billing").expect("3,000").expect("OFFLINE !!!");
+    robot.expect("GROUP").expect("billing").expect("3,000").expect("offline !");
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn long_topic_name_is_not_shortened_beside_columns_of_zeros() {
         NOW,
         Source::Metadata,
     )))));
-    robot.press("4").expect(name).expect("no room for");
+    robot.press("4").expect(name);
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn topic_page_is_live_while_the_metadata_log_is_followed() {
     quorum.as_of = later;
     robot.send(Msg::Tick(later));
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Quorum(quorum))));
-    robot.expect("LIVE age");
+    robot.expect("* LIVE");
 }
 
 #[test]

@@ -169,7 +169,7 @@ fn explanation_names_the_member_that_does_not_commit() {
     let mut watch = Watch::new(80, 24);
     watch.freeze();
     watch.robot.press("6");
-    watch.expect_line("billing", "stuck !!");
+    watch.expect_line("billing", "stuck !");
     watch.robot.press("e").expect("no progress").expect("rising").expect("kr group explain billing");
     watch.expect_line("orders-0", "frozen-pod !");
     assert!(!watch.line("orders-1").contains('!'));
@@ -266,7 +266,7 @@ fn old_lag_has_its_age_on_every_page_and_in_the_past() {
     watch.list(254, "Stable");
     for page in ["1", "6"] {
         watch.robot.press(page).expect("300 (3m 44s old)");
-        assert!(!watch.robot.text().contains("stuck !!"));
+        assert!(!watch.robot.text().contains("stuck !"));
     }
     let why = UnknownReason::Unreachable("its coordinator does not answer".into());
     let undescribed = ObservedValue::new(vec![("billing".into(), why)], time(254), Source::Groups);

@@ -1,5 +1,6 @@
 //! Tests of the screen with a scripted cluster, a robot that presses keys and random input.
 
+mod changes;
 mod connection;
 mod fixture;
 mod frames;
@@ -9,6 +10,7 @@ mod honesty;
 mod keys;
 mod large;
 mod noise;
+mod overview;
 mod pages;
 mod pictures;
 mod records;

@@ -167,7 +167,7 @@ fn topic_list_shows_counts_and_rates_until_they_are_outdated() {
 #[test]
 fn only_displayed_topics_are_measured_unless_the_list_is_ordered_by_a_rate() {
     let mut robot = robot(80, 24);
-    assert!(robot.model.focus.measured.is_empty());
+    assert!(robot.press("3").model.focus.measured.is_empty());
     robot.press("4 /").write("ord").press("enter");
     let focus = &robot.model.focus;
     assert_eq!(

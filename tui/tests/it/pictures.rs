@@ -112,7 +112,7 @@ fn sample_recording_shows_a_fenced_broker() {
         zone: Zone::default(),
     };
     let text = export::page(&still::model(&mut buffer, &still).unwrap(), ExportFormat::Text).unwrap();
-    for wanted in ["FENCED !", "Active controller 3, epoch 42", "Worst partitions: 14", "billing"] {
+    for wanted in ["down !", "Active controller 3, epoch 42", "Worst partitions: 14", "billing"] {
         assert!(text.contains(wanted), "{wanted:?} is not on the screen:\n{text}");
     }
 }

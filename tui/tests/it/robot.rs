@@ -26,12 +26,12 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("back", "4 enter esc", "4 Topics"),
     ("pulse", "5 1", "Worst partitions: 14"),
     ("quorum", "2", "Active controller 3, epoch 42"),
-    ("brokers", "3", "FENCED !"),
+    ("brokers", "3", "down !"),
     ("topics", "4", "Topics: 3"),
     ("partitions", "5", "Partitions: 16"),
     ("groups", "6", "billing"),
     ("events", "7", "12 partitions"),
-    ("lab", "8", "KILLED"),
+    ("lab", "8", "down !"),
     ("transactions", "9", "kr txn list"),
     ("acls", "0", "kr acl list"),
     ("describe-topic", "4 d", "Groups that read it"),
@@ -79,6 +79,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("sort", "5 s", "Sort by"),
     ("reverse", "5 S", "STATE ^"),
     ("columns", "5 c", "space shows or hides"),
+    ("internal", "5 i", "Partitions: 16"),
     ("mark", "5 m", "1 marked"),
     ("mark-all", "5 M", "16 marked"),
     ("export", "5 x", "the screen as a picture"),
@@ -99,7 +100,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("copy-name", "4 Y", "copied: audit"),
     ("copy-command", "5 y", "copied: kr partition list --include-internal"),
     ("palette", ":", "Commands"),
-    ("help", "?", "Pages"),
+    ("help", "?", "This page"),
     ("theme", "T", "colors: dark"),
     ("suspend", "ctrl-z", "Pulse"),
     ("quit", "q", "Pulse"),
@@ -386,10 +387,10 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
     })));
     robot.expect("NO QUORUM for 51.").expect("s old -+");
     robot
-        .expect("1 of 3 in sync: NO MAJORITY !!!  lost: 2,3")
-        .expect("Active controller ? !!!  last 3, epoch 42");
-    robot.expect("3  SILENT !").expect("10 led by silent brokers !!!");
-    robot.press("3").expect("SILENT !");
+        .expect("1 of 3 in sync, without nodes 2,3: no majority !")
+        .expect("Active controller unknown ! was 3, epoch 42");
+    robot.expect("3  no answer !").expect("10 whose leader does not answer !");
+    robot.press("3").expect("no answer !");
 }
 
 #[test]

@@ -29,6 +29,13 @@ kr_text::named_enum! {
         Measuring = "measuring",
     }
 
-    /// Returns the name in output.
+    /// Returns the name in output for programs.
     pub fn name;
+}
+
+impl GroupVerdict {
+    /// Returns the word for people. `Dead` is also a state in Kafka, where it means that the group was deleted.
+    pub fn label(self) -> &'static str {
+        if self == Self::Dead { "stopped" } else { self.name() }
+    }
 }

@@ -44,12 +44,17 @@ impl Criteria<'_> {
 }
 
 impl Health {
-    /// Labels of all states.
+    /// Words of all states in exports and filters. They must not change.
     pub const WORDS: [&'static str; 6] =
         ["ok", "not preferred", "reassigning", "URP !", "<MIN !!", "OFFLINE !!!"];
 
-    /// Labels of earlier releases that filters still accept, with the current ones.
-    pub const FORMER_WORDS: [(&'static str, &'static str); 1] = [("moved", "not preferred")];
+    /// Other words that filters accept, each with one of [`Self::WORDS`] in lower case.
+    pub const SYNONYMS: [(&'static str, &'static str); 4] = [
+        ("moved", "not preferred"),
+        ("under-replicated", "urp !"),
+        ("below min isr", "<min !!"),
+        ("offline", "offline !!!"),
+    ];
 
     /// Returns the state of a partition. If the minimum is unknown, it is never [`Health::UnderMin`].
     pub fn of(partition: &Partition<'_>, criteria: &Criteria<'_>) -> Self {
@@ -69,9 +74,19 @@ impl Health {
         }
     }
 
-    /// Returns the label on the screen.
+    /// Returns the word in exports and filters.
     pub fn word(self) -> &'static str {
         Self::WORDS[self as usize]
+    }
+
+    /// Returns the label on the screen.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Well | Self::NotPreferred | Self::Reassigned => self.word(),
+            Self::UnderReplicated => "under-replicated !",
+            Self::UnderMin => "below min ISR !",
+            Self::Offline => "offline !",
+        }
     }
 
     /// Returns true if the state is a problem.

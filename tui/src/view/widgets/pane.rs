@@ -17,6 +17,7 @@ pub struct Pane {
     title: Line<'static>,
     note: Line<'static>,
     tip: &'static str,
+    remark: Line<'static>,
     hint: String,
     is_focused: bool,
 }
@@ -25,7 +26,15 @@ impl Pane {
     /// Creates a pane.
     pub fn new(theme: Theme, title: impl Into<String>) -> Self {
         let title = theme.line(title, Part::Title);
-        Self { theme, title, note: Line::default(), tip: "", hint: String::new(), is_focused: false }
+        Self {
+            theme,
+            title,
+            note: Line::default(),
+            tip: "",
+            remark: Line::default(),
+            hint: String::new(),
+            is_focused: false,
+        }
     }
 
     /// Appends text in another style to the title.
@@ -42,6 +51,11 @@ impl Pane {
     /// Sets ASCII text for the top right. It is left out if there is a note, or if it would shorten the title.
     pub fn tip(self, tip: &'static str) -> Self {
         Self { tip, ..self }
+    }
+
+    /// Sets the text at the bottom left. It may displace the hint.
+    pub fn remark(self, remark: Line<'static>) -> Self {
+        Self { remark, ..self }
     }
 
     /// Sets the text at the bottom right.
@@ -71,7 +85,12 @@ impl Pane {
         };
         let mut block = Block::bordered().border_set(symbols.border).border_style(border);
         let mut room = area.width.saturating_sub(6);
-        if !self.hint.is_empty() {
+        let remark_width = self.remark.width();
+        if remark_width > 0 {
+            block = block.title_bottom(label(self.remark, room));
+        }
+        let has_room = remark_width == 0 || remark_width + self.hint.len() + 4 <= usize::from(room);
+        if !self.hint.is_empty() && has_room {
             block = block.title_bottom(label(theme.dim(self.hint).into(), room).right_aligned());
         }
         if self.note.width() > 0 {

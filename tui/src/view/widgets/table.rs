@@ -5,6 +5,7 @@ use std::borrow::Cow;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{HighlightSpacing, Row, Table, TableState};
 
@@ -123,13 +124,8 @@ impl DataTable {
         Self { is_focused, ..self }
     }
 
-    /// Returns the number of columns that fit a width.
-    pub fn columns_within(&self, room: u16) -> usize {
-        self.widths(room).len()
-    }
-
     /// Draws the table into the inner area of a pane.
-    pub fn draw(self, frame: &mut Frame<'_>, area: Rect) {
+    pub fn draw(mut self, frame: &mut Frame<'_>, area: Rect) {
         if area.is_empty() {
             return;
         }
@@ -137,14 +133,18 @@ impl DataTable {
         let visible = self.rows.len().min(usize::from(area.height) - 1);
         let selected = self.selected.and_then(|at| at.checked_sub(top)).filter(|at| *at < visible);
         let highlight = theme.part(if self.is_focused { Part::Cursor } else { Part::CursorAway });
+        if let Some(at) = selected {
+            self.rows[at].iter_mut().for_each(|cell| cell.style = theme.in_selected_row(cell.style));
+        }
         let widths = self.widths(area.width);
         let spare_per_column = (area.width - total_width(&widths)) / widths.len().max(1) as u16;
         let mut rows = self.cells(&widths).map(Row::new);
         let headings = rows.next().unwrap_or_default();
-        let table = Table::new(rows.take(visible), widths.iter().map(|(_, width)| *width))
+        let style = |at| if Some(at) == selected { highlight } else { Style::new() };
+        let rows = rows.take(visible).enumerate().map(|(at, row)| row.style(style(at)));
+        let table = Table::new(rows, widths.iter().map(|(_, width)| *width))
             .header(headings)
             .column_spacing((GAP + spare_per_column).min(GAP_MAX))
-            .row_highlight_style(highlight)
             .highlight_symbol(theme.symbols().cursor)
             .highlight_spacing(HighlightSpacing::Always);
         let with_padding = area.outer(Margin::new(1, 0)).intersection(frame.area());

@@ -1,0 +1,96 @@
+//! Checks that the user's own data comes first: folded internal topics, the cluster's traffic, and panes that open.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
+use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
+use kr_monitor::snapshot::{Observation, ObservedValue, Partition, Source, TopicColumns, Topics};
+use kr_tui::export;
+use kr_tui::model::export_format::ExportFormat;
+use kr_tui::model::msg::Msg;
+use kr_tui::theme::Palette;
+use kr_wire::ids::NodeId;
+
+use crate::fixture::{NOW, Robot};
+
+/// Returns a screen with the healthy topics `orders` and `refunds`, and an internal one with this many replicas in sync.
+fn with_internal_topic(in_sync: usize) -> Robot {
+    let replicas = [1, 3, 2].map(NodeId);
+    let topic = |name: &str, partitions: usize, replicas: &[NodeId], isr: &[NodeId]| {
+        let mut topic = TopicColumns::new(name, None, name.starts_with("__"));
+        for _ in 0..partitions {
+            topic.push(Partition { leader: Some(NodeId(1)), epoch: None, replicas, isr, offline: &[] });
+        }
+        Arc::new(topic)
+    };
+    let topics = vec![
+        topic("__consumer_offsets", 50, &replicas, &replicas[..in_sync]),
+        topic("orders", 3, &replicas[..2], &replicas[..2]),
+        topic("refunds", 1, &replicas[..2], &replicas[..2]),
+    ];
+    let topics = Topics { is_complete: true, topics, gone: Vec::new() };
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    let seen = Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata));
+    robot.send(Msg::Cluster(ClusterUpdate::Observed(seen)));
+    robot
+}
+
+fn writes(topic: &str, records: u64) -> Msg {
+    let measurement = TopicMeasurement {
+        topic: topic.into(),
+        valid_for: Duration::from_secs(15),
+        records: Ok(0),
+        size: None,
+        writes: Ok(Writes { span: Duration::from_secs(1), records, bytes: Ok(records) }),
+    };
+    Msg::Cluster(ClusterUpdate::Unrecorded(NOW, UnrecordedObservation::Throughput(vec![measurement])))
+}
+
+#[test]
+fn internal_topics_share_one_line_with_their_health() {
+    with_internal_topic(3).press("4").expect("Topics: 2").expect("i unfolds 1 internal topic: ok");
+
+    let mut robot = with_internal_topic(2);
+    let line = "i unfolds 1 internal topic: 50 of 50 partitions under-replicated !";
+    robot.expect("only in internal topics").expect(line);
+    robot.press("5").expect("Partitions: 4").expect("orders 2").expect(line);
+    assert!(!robot.text().contains("__consumer_offsets"));
+    robot.press("i").expect("Partitions: 54").expect("__consumer_offsets 0");
+}
+
+#[test]
+fn filters_and_exports_include_folded_topics() {
+    let mut robot = with_internal_topic(3);
+    let csv = export::page(&robot.press("5").model, ExportFormat::Csv).unwrap();
+    assert_eq!(csv.matches("__consumer_offsets").count(), 50);
+    robot.press("/").write("consumer").press("enter").expect("Partitions: 50 of 54");
+    robot.press("esc").expect("Partitions: 4");
+}
+
+#[test]
+fn traffic_is_a_lower_bound_until_all_topics_of_the_user_are_measured() {
+    let mut robot = with_internal_topic(3);
+    assert_eq!(robot.model.focus.measured, ["orders".into(), "refunds".into()]);
+    assert!(!robot.text().contains("records/s"));
+    robot.send(writes("orders", 700));
+    robot.expect("Brokers: 3 >700 records/s");
+    robot.send(writes("refunds", 20));
+    robot.expect("Brokers: 3 720 records/s");
+}
+
+#[test]
+fn brokers_and_groups_of_the_overview_can_be_opened() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.press("tab down enter").expect("Pulse > broker 2");
+    robot.press("esc tab enter").expect("Pulse > billing");
+    robot.press("esc tab enter").expect("Pulse > pay.settled.v2-1");
+}
+
+#[test]
+fn help_begins_with_the_keys_of_the_page() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.press("8 ?").expect("kill the node");
+    assert!(!robot.press("esc 5 ?").expect("filter the list").text().contains("kill the node"));
+}
