@@ -36,7 +36,7 @@ const GAP: usize = 2;
 #[derive(Clone, Debug)]
 pub struct Cell {
     text: String,
-    /// Text before it was escaped, if that changed it.
+    /// Text for programs, if it differs: the text before it was escaped, or the word of a released format.
     original: Option<Box<str>>,
     style: TextStyle,
     to_the_right: bool,
@@ -83,6 +83,12 @@ impl Cell {
     pub fn list<T: std::fmt::Display>(items: impl IntoIterator<Item = T>) -> Self {
         let text = comma_separated(items);
         if text.is_empty() { Self::text("-") } else { Self::from(text) }
+    }
+
+    /// Returns the cell with another word for programs, because a released format has it.
+    #[must_use]
+    pub fn exported_as(self, word: &str) -> Self {
+        Self { original: Some(word.into()), ..self }
     }
 
     /// Returns the cell with another style.

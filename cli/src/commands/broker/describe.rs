@@ -57,7 +57,7 @@ impl Item for BrokerDescription {
             page.heading(&format!("Broker {}", broker.id));
             let state = match broker.fenced {
                 Some(true) => "fenced",
-                Some(false) => "active",
+                Some(false) => "up",
                 None => "-",
             };
             page.fields([

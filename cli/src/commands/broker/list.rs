@@ -80,7 +80,7 @@ impl Item for ListedBroker {
         ("STATE", |row| match (row.broker.fenced, &row.broker.address) {
             (_, None) => Cell::text("gone").styled(TextStyle::Bad),
             (Some(true), _) => Cell::text("fenced").styled(TextStyle::Bad),
-            (Some(false), _) => Cell::text("active").styled(TextStyle::Good),
+            (Some(false), _) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
             (None, _) => Cell::text("-"),
         }),
         ("LEADERS", |row| Cell::number(row.broker.leaders)),

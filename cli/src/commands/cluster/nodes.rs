@@ -67,7 +67,7 @@ impl ClusterNodeRow {
         match (self.ghost, self.fenced) {
             (Some(true), _) => Cell::text("ghost").styled(TextStyle::Bad),
             (_, Some(true)) => Cell::text("fenced").styled(TextStyle::Bad),
-            (_, Some(false)) => Cell::text("active").styled(TextStyle::Good),
+            (_, Some(false)) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
             (_, None) => Cell::text("-"),
         }
     }

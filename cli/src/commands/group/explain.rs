@@ -1,4 +1,4 @@
-//! `kr group explain`: explains whether a group is stuck, rebalancing, slow or dead. It observes the group
+//! `kr group explain`: explains whether a group is stuck, rebalancing, slow or stopped. It observes the group
 //! several times, with enough time in between for members to commit. The rules are in [`kr_health`].
 
 use std::collections::BTreeMap;
@@ -53,6 +53,9 @@ struct Explanation {
     /// dead, rebalancing, blocked, stuck, slow, empty, caught up, working; unknown if no problem was found, but
     /// some partitions may be hidden or could not be read
     verdict: &'static str,
+    /// The verdict in the words for people.
+    #[serde(skip)]
+    label: &'static str,
     /// Findings, problems first.
     findings: Vec<Finding>,
     /// Milliseconds between the first and the last observation; 0 if one was enough.
@@ -117,7 +120,7 @@ impl Item for Explanation {
 
     fn write(items: &[Self], page: &mut Page) {
         for group in items {
-            page.heading(&format!("Group {}: {}", group.group, group.verdict));
+            page.heading(&format!("Group {}: {}", group.group, group.label));
             page.fields([
                 ("Type", group.group_type.to_owned()),
                 ("State", group.state.clone()),
@@ -191,7 +194,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
 fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
     let mut findings = case.findings();
-    let verdict = case.verdict(&findings).name();
+    let verdict = case.verdict(&findings);
     if context.config.expectations.adjust(&case.summary(), &mut findings) {
         context.note(&format!(
             "the context expects this of group {}, so it is only a note",
@@ -218,7 +221,8 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
         state: second.group.state,
         coordinator: second.group.coordinator.map(|id| id.0),
         members: second.group.members.len(),
-        verdict,
+        verdict: verdict.name(),
+        label: verdict.label(),
         findings: listed,
         looked_for_ms,
     }

@@ -46,7 +46,7 @@ pub enum GroupCommand {
     /// groups with one row per topic. --time adds the age of the oldest unread record. To find out why a
     /// group is behind, use `kr group explain`.
     Lag(lag::LagArgs),
-    /// Diagnose groups that are stuck, rebalancing, slow or dead
+    /// Diagnose groups that are stuck, rebalancing, slow or stopped
     ///
     /// Observes each group up to three times, by default 6 seconds apart, and prints a verdict with its
     /// evidence. Exits with 3 if it finds a problem. To see the record at which a group is stuck, use

@@ -103,10 +103,12 @@ pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Ta
                 false => Cell::text("no").styled(TextStyle::Warning),
             }),
             ("BROKER STATE", |(_, replica)| match (replica.alive, replica.fenced) {
-                (true, _) => Cell::text("alive").styled(TextStyle::Good),
+                (true, _) => Cell::text("up").exported_as("alive").styled(TextStyle::Good),
                 (false, Some(true)) => Cell::text("fenced").styled(TextStyle::Bad),
-                (false, _) if replica.trouble.is_some() => Cell::text("silent").styled(TextStyle::Bad),
-                (false, _) => Cell::text("dead").styled(TextStyle::Bad),
+                (false, _) if replica.trouble.is_some() => {
+                    Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad)
+                }
+                (false, _) => Cell::text("down").exported_as("dead").styled(TextStyle::Bad),
             }),
             ("END", |(_, replica)| Cell::maybe(replica.end_offset)),
             ("LAG|BEHIND", |(_, replica)| Cell::maybe(replica.behind)),

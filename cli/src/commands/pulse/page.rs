@@ -159,7 +159,7 @@ impl Pulse {
                 ("BROKER", |row| Cell::number(row.id)),
                 ("STATE", |row| match (row.fenced, row.silent) {
                     (true, _) => Cell::text("fenced").styled(TextStyle::Bad),
-                    (false, true) => Cell::text("silent").styled(TextStyle::Bad),
+                    (false, true) => Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad),
                     (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
                     (false, false) => Cell::text("up").styled(TextStyle::Good),
                 }),
