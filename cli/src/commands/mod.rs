@@ -135,9 +135,9 @@ pub enum Command {
     Resend(resend::ResendArgs),
     /// Copy topics with the offsets of their groups to a cluster or an archive, and back
     ///
-    /// Creates missing topics, copies their records, and translates the committed offsets. The selected
-    /// cluster is the side that no option names. Repeat the command to resume a copy or to copy new
-    /// records. Exits with 3 if --verify finds differences; to compare configs, use `kr diff`.
+    /// Creates missing topics, copies their records, and translates the committed offsets. If you name
+    /// only the source or only the target, the other side is the selected cluster. Repeat the command to
+    /// resume a copy or to copy new records. Exits with 3 if --verify finds differences; to compare configs, use `kr diff`.
     Copy(Box<copy::CopyArgs>),
     /// List, check, register and delete the schemas of a schema registry
     ///

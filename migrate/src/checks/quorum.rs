@@ -110,7 +110,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q16",
         severity: Severity::Information,
         title: "progress of the migration",
-        fix: "nothing",
+        fix: "nothing to do",
         rule: Rule {
             step: Step::Later,
             needs: &[Input::ZooKeeper],

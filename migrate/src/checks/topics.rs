@@ -164,7 +164,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "T19",
         severity: Information,
         title: "amount of metadata to copy",
-        fix: "nothing",
+        fix: "nothing to do",
         rule: Rule { step: Controllers, needs: NEEDS, reference: "KRaftMigrationDriver", judge: numbers },
     },
 ];

@@ -125,19 +125,25 @@ impl DryRun {
 
     /// Describes the result.
     fn sentence(&self) -> String {
-        let stop = || {
-            let text = |part: &Option<String>| part.clone().unwrap_or_default();
-            format!("{} {}", text(&self.stopped_by), text(&self.why))
-        };
+        let [path, why] = [&self.stopped_by, &self.why].map(|part| part.as_deref().unwrap_or_default());
+        let stop = || name_with_slash(path).unwrap_or_else(|| format!("{path} {why}"));
         match self.end {
             End::Complete => "would complete".to_owned(),
-            End::SyncFails => format!("would copy the metadata, but never reach dual write: {}", stop()),
+            End::SyncFails => format!("would not work: {}, so the controllers would get stuck", stop()),
             End::Waits => format!("would never start: {}", stop()),
             End::Aborts => format!("would be aborted: {}", stop()),
             End::Blocked => format!("would not succeed: {}", stop()),
             End::Unknown => format!("cannot be predicted: {}", stop()),
         }
     }
+}
+
+/// Describes the node of an ACL whose resource has a slash in its name. ZooKeeper stores it below another node.
+fn name_with_slash(path: &str) -> Option<String> {
+    let resource =
+        ["/kafka-acl/", "/kafka-acl-extended/prefixed/"].iter().find_map(|root| path.strip_prefix(root))?;
+    let (kind, name) = resource.split_once('/').filter(|(_, name)| name.contains('/'))?;
+    Some(format!("an ACL names the {} \"{name}\", with a slash", kind.to_lowercase()))
 }
 
 impl Item for DryRun {

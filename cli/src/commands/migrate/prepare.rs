@@ -113,8 +113,11 @@ impl Item for PreparedFolder {
             }
             write_route(&item.route, page);
             page.gap();
+            let ready = format!(
+                "READY: nothing that was examined stands in the way; continue with {PLAN} in the folder"
+            );
             page.line(match item.verdict {
-                Readiness::Ready => "READY: nothing that was examined stands in the way",
+                Readiness::Ready => &ready,
                 Readiness::NotReady => {
                     "NOT READY: solve the blockers and errors, then run this command again"
                 }
