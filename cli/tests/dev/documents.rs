@@ -1,13 +1,17 @@
-//! Checks the examples in the README and the guide: runs their commands in order and compares the output.
+//! Checks the examples in the README, the guide and the page on topics: runs their commands in order at a terminal, and
+//! compares the output.
 //!
 //! Numbers, ids and the order of lines are ignored, because they differ between runs. `...` stands for any lines.
 
 use std::io::{Read, Write};
 use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant};
 
-use super::{User, text};
+use pty_process::blocking::Pty;
+
+use super::User;
 
 /// Command in a page with the expected output.
 struct Example {
@@ -35,6 +39,7 @@ fn examples(page: &str) -> Vec<Example> {
 fn masked(line: &str) -> String {
     let word = |word: &str| {
         // Ids of topics, clusters and journal entries.
+        let word = word.trim_end_matches('`');
         let is_change = word.len() == 20 && word.bytes().take(8).all(|byte| byte.is_ascii_digit());
         let is_id = is_change || word.len() == 22 && !word.contains('.');
         let parts = word.split_inclusive(|c: char| !c.is_ascii_alphanumeric());
@@ -57,35 +62,154 @@ fn read(file: &str) -> String {
         .expect("the page exists")
 }
 
-/// Runs a line in the user's home directory. Returns its exit code and all its output.
-fn shell(user: &User, line: &str) -> (Option<i32>, String) {
-    let program =
-        Path::new(env!("CARGO_BIN_EXE_kr")).parent().expect("the program is in a directory").display();
-    let path = format!("{program}:{}", std::env::var("PATH").unwrap_or_default());
-    let home = user.home.path().display().to_string();
-    // The default ports may be in use.
-    let line = line.replace("kr dev up -d", "kr dev up -d --port 0");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &format!("{{ {line}\n}} 2>&1")]).env_clear().env("HOME", &home).env("PATH", &path);
-    let output = shell.current_dir(&home).output().expect("a shell runs");
-    (output.status.code(), text(&output.stdout).replace(&home, "~"))
+/// Line of a shell that runs at a terminal in the user's home directory.
+struct Session {
+    pty: Arc<Pty>,
+    output: Receiver<Vec<u8>>,
+    child: std::process::Child,
+    terminal: vt100::Parser,
+    home: String,
+    deadline: Instant,
+}
+
+impl Session {
+    fn start(user: &User, line: &str) -> Self {
+        let program = Path::new(env!("CARGO_BIN_EXE_kr")).parent().expect("the program is in a directory");
+        let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
+        let home = user.home.path().display().to_string();
+        // The default ports may be in use.
+        let line = line.replace("kr dev up -d", "kr dev up -d --port 0");
+        let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
+        pty.resize(pty_process::Size::new(150, 200)).unwrap();
+        let shell = pty_process::blocking::Command::new("sh").args(["-c", &line]).current_dir(&home);
+        let shell = shell.env_clear().env("HOME", &home).env("PATH", path).env("TERM", "xterm");
+        let terminal = vt100::Parser::new(150.try_into().unwrap(), 200.try_into().unwrap(), 0);
+        let deadline = Instant::now() + Duration::from_secs(120);
+        let (child, pty) = (shell.spawn(pts).expect("a shell runs"), Arc::new(pty));
+        Self { output: forward_output(Arc::clone(&pty)), pty, child, terminal, home, deadline }
+    }
+
+    /// Reads the next output. Returns false at its end.
+    fn read(&mut self) -> bool {
+        let left = self.deadline.saturating_duration_since(Instant::now());
+        match self.output.recv_timeout(left) {
+            Ok(bytes) if !left.is_zero() => self.terminal.process(&bytes),
+            Err(RecvTimeoutError::Disconnected) => return false,
+            _ => panic!("the command does not end:\n{}", self.text()),
+        }
+        true
+    }
+
+    fn text(&self) -> String {
+        self.terminal.screen().contents().replace(&self.home, "~")
+    }
+
+    /// Types keys as soon as the terminal shows a text.
+    fn answer(&mut self, shown: &str, keys: &str) {
+        while !self.text().contains(shown) {
+            assert!(self.read(), "{shown:?} did not appear:\n{}", self.text());
+        }
+        (&*self.pty).write_all(keys.as_bytes()).unwrap();
+    }
+
+    /// Returns the exit code and the output.
+    fn finish(mut self) -> (Option<i32>, String) {
+        while self.read() {}
+        (self.child.wait().unwrap().code(), self.text())
+    }
+}
+
+/// Reads in a thread, so that an unexpected question cannot block the test. The end of the output is an error on Linux.
+fn forward_output(pty: Arc<Pty>) -> Receiver<Vec<u8>> {
+    let (sender, receiver) = mpsc::channel();
+    std::thread::spawn(move || {
+        let mut buffer = [0; 16_384];
+        while let Ok(count @ 1..) = (&*pty).read(&mut buffer) {
+            if sender.send(buffer[..count].to_vec()).is_err() {
+                break;
+            }
+        }
+    });
+    receiver
+}
+
+/// Returns the lines of a page's blocks of shell commands.
+fn shell_lines(page: &str) -> impl Iterator<Item = &str> {
+    page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).flat_map(str::lines)
 }
 
 #[test]
-fn guide_matches_the_output_and_leaves_nothing_behind() {
-    let (user, examples) = (User::new(), examples(&read("docs/guide.md")));
+fn readme_and_then_the_guide_run_in_one_home_and_leave_nothing_behind() {
+    let user = User::new();
+    run_readme(&user);
+    run_guide(&user);
+    let left = Session::start(&user, "kr context list -o name && kr dev list -o name").finish();
+    assert_eq!(left, (Some(0), String::new()));
+}
+
+#[test]
+fn examples_of_the_page_on_topics_run_in_order() {
+    let (user, page) = (User::new(), read("docs/admin/topics.md"));
+    assert!(shell_lines(&page).count() > 30);
+    for line in shell_lines(&page) {
+        let (code, output) = Session::start(&user, line).finish();
+        assert_eq!(code, Some(0), "{line}\n{output}");
+    }
+}
+
+fn run_readme(user: &User) {
+    let mut printed = String::new();
+    for line in shell_lines(&read("README.md")) {
+        let mut session = Session::start(user, line);
+        if line == "kr tui" {
+            watch_failover(&mut session);
+        }
+        let (code, output) = session.finish();
+        assert_eq!(code, Some(if line.ends_with("exits with 3") { 3 } else { 0 }), "{line}\n{output}");
+        printed += &format!("\n{output}");
+    }
+    printed += &Session::start(user, "bash -c '. ~/.bashrc; complete -p kr'").finish().1;
+    let sample = "would not work: an ACL names the group \"finance/billing\", with a slash";
+    for text in ["\norder-1\n", "\"committed\": 1", sample, "-F _clap_complete_kr"] {
+        assert!(printed.contains(text), "{text}\n{printed}");
+    }
+}
+
+/// Presses the keys that the README names, each after the effect of the one before.
+fn watch_failover(session: &mut Session) {
+    let steps = [
+        ("LIVE", "8"),
+        ("LEADS", "L"),
+        ("0 lost", "K"),
+        ("After: kill", "5"),
+        ("without 1", "1"),
+        ("broker 1 is down", "8H"),
+        ("done: dev heal", "q"),
+    ];
+    for (shown, keys) in steps {
+        session.answer(shown, keys);
+    }
+}
+
+fn run_guide(user: &User) {
+    let examples = examples(&read("docs/guide.md"));
     assert!(examples.len() > 4);
     let mut first_broker: Option<String> = None;
     for Example { command, output } in examples {
         let line = command.replace("127.0.0.1:9092", first_broker.as_deref().unwrap_or_default());
-        let (_, printed) = shell(&user, &line);
+        let mut session = Session::start(user, &line);
+        for (question, answer) in output.iter().filter_map(|line| line.strip_prefix("✔ ")?.split_once(" · "))
+        {
+            let keys = if answer == "yes" { "y".to_owned() } else { format!("{answer}\r") };
+            session.answer(question, &keys);
+        }
+        let (_, printed) = session.finish();
         if first_broker.is_none() {
             let servers = printed.lines().find_map(|line| line.strip_prefix("bootstrap "));
             first_broker = servers.and_then(|servers| servers.trim().split(',').next()).map(str::to_owned);
         }
         compare(&command, &output, &printed);
     }
-    assert_eq!(shell(&user, "kr context list -o name && kr dev list -o name"), (Some(0), String::new()));
 }
 
 /// Checks that all lines of the example were printed, and no others unless the example contains `...`.
@@ -98,41 +222,6 @@ fn compare(example: &str, output: &[String], printed: &str) {
     }
     let is_whole = !output.iter().any(|line| line == "...");
     assert!(!is_whole || left.is_empty(), "{example}\ndoes not show {left:?}");
-}
-
-#[test]
-fn examples_of_the_readme_run_in_an_empty_home() {
-    let (user, page) = (User::new(), read("README.md"));
-    let blocks = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
-    let mut printed = String::new();
-    for line in blocks.flat_map(str::lines) {
-        let (code, output) = if line == "kr tui" { watch_failover(&user) } else { shell(&user, line) };
-        assert_eq!(code, Some(if line.ends_with("exits with 3") { 3 } else { 0 }), "{line}\n{output}");
-        printed += &output;
-    }
-    printed += &shell(&user, "bash -c '. ~/.bashrc; complete -p kr'").1;
-    for text in ["\norder-1\n", "\"committed\": 1", "FENCE", "this is a sample", "-F _clap_complete_kr"] {
-        assert!(printed.contains(text), "{text}\n{printed}");
-    }
-}
-
-/// Runs `kr tui` until it shows that a broker was fenced. Returns its exit code and that screen.
-fn watch_failover(user: &User) -> (Option<i32>, String) {
-    let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
-    pty.resize(pty_process::Size::new(60, 160)).unwrap();
-    let command = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear();
-    let mut child = command.env("HOME", user.home.path()).env("TERM", "xterm").spawn(pts).expect("kr runs");
-    let mut terminal = vt100::Parser::new(60.try_into().unwrap(), 160.try_into().unwrap(), 0);
-    let mut buffer = [0; 65536];
-    super::within(Duration::from_secs(120), || {
-        let count = (&pty).read(&mut buffer).expect("the screen is running");
-        terminal.process(&buffer[..count]);
-        terminal.screen().contents().contains("FENCE")
-    });
-    (&pty).write_all(b"q").unwrap();
-    // The end of the output is an error on Linux.
-    let _ = std::io::copy(&mut &pty, &mut std::io::sink());
-    (child.wait().unwrap().code(), terminal.screen().contents())
 }
 
 #[test]

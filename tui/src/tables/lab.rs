@@ -52,7 +52,10 @@ const COLUMNS: &[Column] = &[
         Some(node) if !node.cut_off.is_empty() => Field::Nodes(&node.cut_off),
         _ => Field::Missing("-"),
     })
-    .toned(|_, _| Tone::Warn)
+    .toned(|cluster_state, row| match node_of(cluster_state, row) {
+        Some(node) if !node.cut_off.is_empty() => Tone::Warn,
+        _ => Tone::Plain,
+    })
     .ranked(1)
     .about("nodes that it cannot reach; clients reach every node"),
     Column::number("leads", "LEADS", 5, |cluster_state, row| {

@@ -199,11 +199,12 @@ impl Theme {
         }
     }
 
-    /// Returns the style of a cell in the selected row. Problems keep their colour; other cells take that of the row.
+    /// Returns the style of a cell in the selected row. Problems and changes keep their colour; others take that of the row.
     pub fn in_selected_row(&self, style: Style) -> Style {
         match style {
             _ if style == self.tone(Tone::Bad) => self.part(Part::Alarm),
             _ if style == self.tone(Tone::Warn) => self.part(Part::Warning),
+            _ if style == self.part(Part::Changed) => self.part(Part::Changed).bg(Color::Reset),
             _ => Style::new(),
         }
     }
