@@ -2704,7 +2704,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Diagnose groups that are stuck, rebalancing, slow or dead
+  # Diagnose groups that are stuck, rebalancing, slow or stopped
   export extern "kr group explain" [
     --group(-g): string       # Same as GROUP
     --regex                   # Treat GROUP as regular expressions that match whole names
