@@ -150,10 +150,10 @@ fn info_and_nodes_show_the_cluster() {
     ");
     insta::assert_snapshot!(kr_on(&cluster, &["cluster", "nodes"]).page(), @"
     [exit 0]
-    NODE  ROLES              ADDRESS          RACK  STATE   QUORUM  METADATA LEVELS
-       1  broker,controller  broker-1  a     active  leader  7-27
-       2  broker,controller  broker-2  a     active  voter   7-27
-       3  broker,controller  broker-3  a     active  voter   7-27
+    NODE  ROLES              ADDRESS          RACK  STATE  QUORUM  METADATA LEVELS
+       1  broker,controller  broker-1  a     up     leader  7-27
+       2  broker,controller  broker-2  a     up     voter   7-27
+       3  broker,controller  broker-3  a     up     voter   7-27
     [stderr]
     note: cannot reach the controllers, so lost controllers are not shown
     ");

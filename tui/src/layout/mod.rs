@@ -31,7 +31,7 @@ pub const LANE_NAME_WIDTH: u16 = 15;
 /// Width of the totals of the timeline's lanes.
 const LANE_TOTAL_WIDTH: u16 = 7;
 /// Minimum width to show the detail beside the list.
-const TWO_PANES: u16 = 100;
+pub const TWO_PANES: u16 = 100;
 /// Minimum width of the detail beside a list.
 const DETAIL_WIDTH: u16 = 44;
 /// Minimum height of the detail below a list.

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use kr_health::CauseKind;
+use kr_monitor::event::Change;
 use kr_monitor::snapshot::{Broker, Reachability};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::metadata_lag;
@@ -27,14 +29,23 @@ pub fn label(cluster_state: &ClusterState, broker: &Broker) -> &'static str {
     match (broker.is_fenced, cluster_state.is_silent(broker.id)) {
         (false, false) => "up",
         _ if is_down(cluster_state, broker.id) => "down !",
+        _ if is_frozen(cluster_state, broker.id) => "frozen !",
         (true, _) => "fenced !",
         (false, true) => "no answer !",
     }
 }
 
-/// Returns true if no process listened on the port of a broker at the last attempt.
+/// Returns true if a broker has shut down cleanly, or if no process listened on its port at the last attempt.
 pub fn is_down(cluster_state: &ClusterState, id: NodeId) -> bool {
-    cluster_state.reach.get(&id).is_some_and(|seen| seen.value == Reachability::Refused)
+    let changes = cluster_state.registration_events(id).map(|event| &event.change);
+    let last_changes: Vec<&Change> = changes.take(2).collect();
+    matches!(last_changes[..], [Change::Fence(_), Change::Shutdown(_)])
+        || cluster_state.reach.get(&id).is_some_and(|seen| seen.value == Reachability::Refused)
+}
+
+fn is_frozen(cluster_state: &ClusterState, id: NodeId) -> bool {
+    let mut causes = cluster_state.causes().iter();
+    causes.any(|cause| cause.kind == CauseKind::BrokerFrozen && cause.scope.nodes.contains(&id))
 }
 
 /// Table of brokers.
@@ -67,8 +78,8 @@ const COLUMNS: &[Column] = &[
         broker_of(cluster_state, row).map_or(Tone::Dim, |broker| state(cluster_state, broker).1)
     })
     .labelled(|cluster_state, row| Some(label(cluster_state, broker_of(cluster_state, row)?).to_owned()))
-    .with_synonyms(&[("down", "fenced !"), ("no answer", "silent !")])
-    .about("up, down, fenced by the controller, or no answer to this machine"),
+    .with_synonyms(&[("down", "fenced !"), ("frozen", "fenced !"), ("no answer", "silent !")])
+    .about("up, down, frozen, fenced by the controller, or no answer to this machine"),
     Column::text("role", "ROLE", 8, |cluster_state, row| {
         let id = broker_of(cluster_state, row).map(|broker| broker.id);
         let is_voter =

@@ -45,9 +45,7 @@ const COLUMNS: &[Column] = &[
         Some(event) => Field::Ranked(event.change.kind() as u8, event.change.kind().word()),
         None => Field::Missing("-"),
     })
-    .toned(|cluster_state, row| {
-        event_of(cluster_state, row).map_or(Tone::Plain, |event| tone(event.change.kind()))
-    })
+    .toned(row_tone)
     .about("kind of change"),
     Column::text("subject", "SUBJECT", 14, |cluster_state, row| {
         match (event_of(cluster_state, row), folded(row)) {
@@ -56,6 +54,7 @@ const COLUMNS: &[Column] = &[
             (None, _) => Field::Missing("-"),
         }
     })
+    .toned(row_tone)
     .named()
     .about("topic, partition, broker or group that changed"),
     Column::text("what", "WHAT", 27, |cluster_state, row| {
@@ -263,6 +262,10 @@ fn epochs(from: Option<LeaderEpoch>, to: Option<LeaderEpoch>) -> String {
         (None, Some(to)) => format!("epoch ? -> {to}"),
         _ => "epoch ?".to_owned(),
     }
+}
+
+fn row_tone(cluster_state: &ClusterState, row: RowId) -> Tone {
+    event_of(cluster_state, row).map_or(Tone::Plain, |event| tone(event.change.kind()))
 }
 
 /// Returns the tone of a kind of event.

@@ -39,7 +39,7 @@ const COLUMNS: &[Column] = &[
     Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state_of(cluster_state, row).0))
         .toned(|cluster_state, row| state_of(cluster_state, row).1)
         .labelled(|cluster_state, row| Some(label(cluster_state, row)))
-        .about("up, down, paused, fenced, isolated, slow, disk full or bad disk"),
+        .about("up, down, frozen, fenced, isolated, slow, disk full or bad disk"),
     Column::text("quorum", "QUORUM", 8, |cluster_state, row| {
         Field::maybe_text(node_of(cluster_state, row).and_then(|node| node.quorum.as_deref()), "?")
     })
@@ -98,7 +98,7 @@ fn label(cluster_state: &ClusterState, row: RowId) -> String {
     match state_of(cluster_state, row).0.to_lowercase().as_str() {
         "running" => "up".to_owned(),
         "killed" | "stopped" | "failed" => "down !".to_owned(),
-        "paused" => "paused !".to_owned(),
+        "paused" => "frozen !".to_owned(),
         word => word.to_owned(),
     }
 }

@@ -59,7 +59,6 @@ const COLUMNS: &[Column] = &[
     })
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.epoch))
     .changing(|cluster_state, row| recent::epoch(cluster_state, &topic_partition(cluster_state, row)?))
-    .ranked(1)
     .about("leader epoch: grows by one with each election"),
     Column::text("isr", "ISR", 5, |cluster_state, row| {
         facts(cluster_state, row).map_or(Field::Missing("-"), |p| Field::Nodes(p.isr))

@@ -9,7 +9,6 @@ use crate::layout::below;
 use crate::model::Model;
 use crate::tables::RowId;
 use crate::tables::events::{self, EVENTS, EXPANDS};
-use crate::theme::Tone;
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -21,8 +20,6 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let cells = |row: &RowId| {
         let mut cells = columns.map(|column| cell(model, column, *row));
         cells[0] = theme.dim(cells[0].content.clone());
-        let event = model.cluster_state().event(events::number(*row));
-        cells[1].style = theme.tone(event.map_or(Tone::Plain, |event| events::tone(event.change.kind())));
         // These rows cannot be selected.
         cells[2] = theme.plain(cells[2].content.trim_end_matches(EXPANDS));
         cells.to_vec()

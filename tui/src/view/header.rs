@@ -45,6 +45,16 @@ impl Room {
         Some(text)
     }
 
+    /// Replaces a text that has its place by a longer form, if that fits.
+    fn lengthen(&mut self, text: &mut Option<String>, longer: String) {
+        let Some(text) = text else { return };
+        let more = columns_of(&longer).saturating_sub(columns_of(text));
+        if more <= self.0 {
+            self.0 -= more;
+            *text = longer;
+        }
+    }
+
     /// Adds up to `wanted` columns to a text that already has its place. Returns their number.
     fn grow(&mut self, wanted: usize) -> usize {
         let granted = wanted.min(self.0);
@@ -67,18 +77,13 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (states, tone) = state(model);
     let state = room.take(states).unwrap_or_default();
     name_width += room.grow(columns_of(&name) - name_width);
-    let clock = room.take(clock_texts(model));
+    let clocks = clock_texts(model);
+    let mut clock = room.take(clocks.last().cloned());
     let mut facts: Vec<String> =
         restrictions(model).into_iter().map_while(|fact| room.take([fact])).collect();
     let warnings = facts.len();
-    if let Some(short) = &mut alarm {
-        let named = alarm_text(model, alarms, true);
-        let more = columns_of(&named).saturating_sub(short.len());
-        if more <= room.0 {
-            room.grow(more);
-            *short = named;
-        }
-    }
+    room.lengthen(&mut alarm, alarm_text(model, alarms, true));
+    room.lengthen(&mut clock, clocks[0].clone());
     facts.extend(room.take(quorum::short_forms(model)));
     facts.extend(sources(model).into_iter().map_while(|fact| room.take([fact])));
 

@@ -60,6 +60,7 @@ pub fn heading(column: &Column, arrow: Option<&str>) -> Heading {
     let heading =
         if column.is_right { Heading::right(title) } else { Heading::left(title) }.rank(column.rank);
     let heading = if column.has_names { heading.names() } else { heading };
+    let heading = if column.words.is_some() { heading.states() } else { heading };
     if column.grows { heading.growing() } else { heading }
 }
 
@@ -75,8 +76,10 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
     let (theme, list, table) = (model.theme, model.list(), model.screen().table());
     let inner = layout::below(area.inner(PANE_MARGIN), layout::list_head_rows(model));
     let height = usize::from(inner.height.saturating_sub(1));
-    let wanted: Vec<&Column> =
-        table.columns.iter().filter(|column| !list.hidden.contains(column.id)).collect();
+    // The text of an event says its kind as well, and needs the room on a narrow screen.
+    let is_narrow = model.screen() == Screen::Events && model.size.0 < layout::TWO_PANES;
+    let is_left_out = |column: &Column| list.hidden.contains(column.id) || is_narrow && column.id == "kind";
+    let wanted: Vec<&Column> = table.columns.iter().filter(|column| !is_left_out(column)).collect();
     let all: Vec<Heading> = wanted
         .iter()
         .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))

@@ -69,8 +69,8 @@ fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
         }
         false => theme.span(leader, Tone::Leader) + theme.plain(format!(", epoch {epoch}")),
     };
-    let label = "Active controller ";
-    let label = if label.len() + rest.width() <= usize::from(width) { label } else { "Controller " };
+    let fits = |label: &&str| label.len() + rest.width() <= usize::from(width);
+    let label = ["Active controller ", "Controller "].into_iter().find(fits).unwrap_or("Leader ");
     std::iter::once(theme.plain(label)).chain(rest.spans).collect()
 }
 

@@ -1,15 +1,15 @@
 //! Checks that recent changes show their old values, and that states have one word on the screen and another in exports.
 
 use kr_monitor::cluster_update::ClusterUpdate;
-use kr_monitor::event::{Change, Event, EventTime, IsrChange};
-use kr_monitor::snapshot::{Source, Time};
+use kr_monitor::event::{BrokerChange, Change, Event, EventTime, IsrChange};
+use kr_monitor::snapshot::{Observation, Source, Time};
 use kr_tui::export;
 use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette, Part};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
-use crate::fixture::{NOW, Robot, topic_partition};
+use crate::fixture::{NOW, Robot, script, topic_partition};
 
 /// Returns a screen of 80x24 on which `audit-0` has just moved from broker 1, and `audit-1` has regained broker 3.
 fn after_election() -> Robot {
@@ -61,6 +61,33 @@ fn earlier_moment_has_the_marks_of_its_time() {
 #[test]
 fn missing_replica_is_named_at_80_columns() {
     after_election().press("5").expect("1,3 without 2").expect("under-replicated !");
+}
+
+#[test]
+fn broker_is_down_after_a_clean_shutdown_and_otherwise_only_fenced() {
+    let broker = BrokerChange { broker: NodeId(2), epoch: None };
+    for (before, word) in
+        [(Change::Shutdown(broker.clone()), "2 down !"), (Change::Unfence(broker.clone()), "2 fenced !")]
+    {
+        let event = |change| Event {
+            when: EventTime::At(NOW),
+            source: Source::MetadataLog,
+            offset: None,
+            batch: 99,
+            change,
+        };
+        let mut robot = Robot::fresh(80, 24, Palette::Mono);
+        let is_attempt =
+            |msg: &Msg| matches!(msg, Msg::Cluster(ClusterUpdate::Observed(Observation::Reach(_))));
+        script().into_iter().filter(|msg| !is_attempt(msg)).for_each(|msg| robot.send(msg));
+
+        robot.send(Msg::Cluster(ClusterUpdate::Events(vec![
+            event(before),
+            event(Change::Fence(broker.clone())),
+        ])));
+
+        robot.press("3").expect(word);
+    }
 }
 
 #[test]

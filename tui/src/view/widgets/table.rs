@@ -33,6 +33,7 @@ pub struct Heading {
     is_right: bool,
     is_growing: bool,
     has_names: bool,
+    has_states: bool,
 }
 
 impl Heading {
@@ -40,7 +41,15 @@ impl Heading {
     pub fn left(title: impl Into<Cow<'static, str>>) -> Self {
         let title = title.into();
         let min_width = columns_of(&title) as u16;
-        Self { title, min_width, rank: 0, is_right: false, is_growing: false, has_names: false }
+        Self {
+            title,
+            min_width,
+            rank: 0,
+            is_right: false,
+            is_growing: false,
+            has_names: false,
+            has_states: false,
+        }
     }
 
     /// Creates a right-aligned column. Its values are never shortened.
@@ -67,6 +76,12 @@ impl Heading {
     pub fn names(self) -> Self {
         Self { has_names: true, ..self }
     }
+
+    /// Marks the column as one of states. They lose their earlier values before anything is shortened, and are shortened
+    /// last.
+    pub fn states(self) -> Self {
+        Self { has_states: true, ..self }
+    }
 }
 
 /// Returns the indexes of the columns that fit with their minimum widths, so that only their cells need formatting.
@@ -89,6 +104,11 @@ fn drop_ranked(headings: &[Heading], columns: &mut Widths, room: u16) {
         let Some(at) = (0..columns.len()).max_by_key(rank).filter(|at| rank(at) > 0) else { break };
         columns.remove(at);
     }
+}
+
+/// Shortens a changed value such as `1,2,3→1,3` to `→1,3`.
+fn without_earlier_value(theme: Theme, text: &str) -> &str {
+    text.find(theme.symbols().arrow).map_or(text, |at| &text[at..])
 }
 
 /// Table of the visible rows of a list.
@@ -176,6 +196,9 @@ impl DataTable {
         std::iter::once(titles).chain(rows).map(move |mut row: Vec<Span<'static>>| {
             let cell = |&(index, width): &(usize, u16)| {
                 let mut span = row.get_mut(index).map(std::mem::take).unwrap_or_default();
+                if headings[index].has_states && columns_of(&span.content) > usize::from(width) {
+                    span.content = without_earlier_value(theme, &span.content).to_owned().into();
+                }
                 if columns_of(&span.content) > usize::from(width) {
                     let shortened = if headings[index].has_names { shorten_middle } else { shorten };
                     span.content = shortened(&span.content, width, theme.symbols().cut).into_owned().into();
@@ -194,16 +217,25 @@ impl DataTable {
             cells.map(|cell| columns_of(&cell.content)).max().unwrap_or(0).min(1_000) as u16
         };
         let wanted = |(index, heading): (usize, &Heading)| {
-            let most = if heading.has_names { room / 2 } else { WIDEST };
+            let most = if heading.has_names || heading.has_states { room / 2 } else { WIDEST };
             (index, content(index).min(most).max(heading.min_width))
         };
         let mut columns: Widths = headings.iter().enumerate().map(wanted).collect();
         drop_ranked(headings, &mut columns, room);
+        if total_width(&columns) > room {
+            for (index, width) in columns.iter_mut().filter(|(index, _)| headings[*index].has_states) {
+                let cells = self.rows.iter().filter_map(|row| row.get(*index));
+                let current =
+                    cells.map(|cell| columns_of(without_earlier_value(self.theme, &cell.content))).max();
+                *width = (current.unwrap_or(0) as u16).max(headings[*index].min_width).min(*width);
+            }
+        }
         // Take what is missing from the widest text. Numbers are dropped rather than shortened.
         while total_width(&columns) > room {
             let texts = columns.iter_mut().filter(|(index, _)| !headings[*index].is_right);
-            match texts.map(|(_, width)| width).filter(|width| **width > NARROWEST).max() {
-                Some(width) => *width -= 1,
+            let wide = texts.filter(|(_, width)| *width > NARROWEST);
+            match wide.max_by_key(|(index, width)| (!headings[*index].has_states, *width)) {
+                Some((_, width)) => *width -= 1,
                 None => _ = columns.pop(),
             }
         }
@@ -246,6 +278,19 @@ mod tests {
     #[test]
     fn ranked_column_is_dropped_before_a_name_is_shortened() {
         assert_eq!(lines(32)[1], "payments.settled.v2  1,204,000");
+    }
+
+    #[test]
+    fn state_loses_only_its_earlier_value_beside_a_long_name() {
+        let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
+        let line = |width| {
+            let headings = vec![Heading::left("TOPIC").names(), Heading::left("ISR").states()];
+            let row = ["payments.settled.v2", "101,105->101 without 105"].map(|cell| theme.plain(cell));
+            DataTable::new(theme, headings, vec![row.to_vec()]).into_lines(width)[1].to_string()
+        };
+        assert_eq!(line(60), "payments.settled.v2  101,105->101 without 105");
+        assert_eq!(line(40), "payments.settled.v2  ->101 without 105");
+        assert!(line(34).ends_with("v2  ->101 without 105"), "{}", line(34));
     }
 
     #[test]
