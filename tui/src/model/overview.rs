@@ -13,6 +13,8 @@ use crate::theme::Tone;
 
 /// Maximum number of partitions for which the overview measures the traffic. More would need several polls.
 const MEASURED_MAX: usize = 2_500;
+/// Maximum number of brokers for that. Each costs requests that the search for problems needs.
+const MEASURED_BROKERS_MAX: usize = 12;
 
 /// Returns the rows of a screen's table that fit. If not all do, those with problems come first.
 pub fn excerpt(cluster: &ClusterState, screen: Screen, room: usize) -> Vec<RowId> {
@@ -32,9 +34,9 @@ pub fn excerpt(cluster: &ClusterState, screen: Screen, room: usize) -> Vec<RowId
     rows
 }
 
-/// Returns the topics whose traffic is shown: those of the user, unless they have too many partitions.
+/// Returns the topics whose traffic is shown: those of the user, unless the cluster is too large.
 pub fn measured_topics(cluster: &ClusterState) -> Vec<Arc<str>> {
-    if cluster.counts.partitions > MEASURED_MAX {
+    if cluster.counts.partitions > MEASURED_MAX || cluster.brokers().len() > MEASURED_BROKERS_MAX {
         return Vec::new();
     }
     let topics = cluster.topics.iter().filter(|topic| !topic.columns.is_internal);

@@ -21,6 +21,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
     }
     if *model.page() == Page::whole(Screen::Pulse) {
         shown.measured = overview::measured_topics(&model.live);
+        shown.measures_sum = true;
     }
     let has_detail = matches!(model.page(), Page::Detail(_)) || layout.detail.is_some();
     match model.subject() {

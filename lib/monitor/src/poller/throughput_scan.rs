@@ -18,6 +18,8 @@ use crate::snapshot::{Known, TopicColumns, TopicList, UnknownReason};
 const PARTITIONS_PER_POLL: usize = 2_500;
 /// Minimum time between two measurements of a topic. Shorter ones give erratic rates.
 const SPAN_MIN: Duration = Duration::from_secs(1);
+/// Like [`SPAN_MIN`], if only a sum is displayed. This leaves most of the budget to the polls that find problems.
+const SUM_SPAN_MIN: Duration = Duration::from_secs(5);
 /// Time for which a measurement is valid if one poll covers all topics.
 const VALID_FOR: Duration = Duration::from_secs(15);
 /// Additional time for each further poll of a round.
@@ -81,10 +83,11 @@ impl ThroughputScan {
         let others: Vec<_> = topics.iter().filter(is_other).collect();
         let mut request = ThroughputRequest { at: now, ..ThroughputRequest::default() };
         request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
+        let span = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
         for mut candidates in [displayed, others] {
             let polls = candidates.iter().map(|topic| topic.len()).sum::<usize>() / PARTITIONS_PER_POLL;
             let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(polls).unwrap_or(u32::MAX);
-            candidates.retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + SPAN_MIN <= now));
+            candidates.retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + span <= now));
             candidates.sort_by_cached_key(|topic| self.polled.get(&topic.name).copied());
             let mut partitions = 0;
             for topic in candidates {
@@ -218,6 +221,11 @@ mod tests {
         assert_eq!(rounds(&shown("c", false)), ["c", "c", "c"]);
         assert_eq!(rounds(&shown("abc", false)), ["ab", "ca", "ba"]);
         assert_eq!(rounds(&shown("c", true)), ["cab", "cde", "cfa"]);
+    }
+
+    #[test]
+    fn topics_are_measured_less_often_for_a_sum() {
+        assert_eq!(rounds(&DisplayedContent { measures_sum: true, ..shown("c", false) }), ["c", "", ""]);
     }
 
     #[test]
