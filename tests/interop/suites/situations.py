@@ -85,8 +85,9 @@ SITUATIONS = {
     # Groups and transactions.
     "no_offsets_topic": Situation(both(), ["no consumer group can"], "new", dev=("-n1", "--set=offsets.topic.replication.factor=3")),
     "hanging_transaction": Situation(
-        staged.hanging_transaction, ["hanging transaction in jobs-0"], "billing", ONE, causes_on_kafka_2=["an open .* may hang in jobs-0"]
-    ),
+        staged.hanging_transaction, ["hanging transaction in jobs-0"], "billing", ONE,
+        causes_on_kafka_2=["an open .* may hang in jobs-0"],
+    ),  # fmt: skip
     "dead_producer": of_group(staged.dead_producer, "group billing waits for an open transaction"),
     "one_stuck_group_of_many": of_group(staged.one_stuck_group_of_many, STUCK),
     "partition_left_behind": of_group(staged.partition_left_behind, f"{STUCK}: it leaves jobs-1"),
