@@ -404,7 +404,7 @@ pub static COMMANDS: &[Command] = &[
         MOVE,
         "switch between the list and its detail; on the overview, select brokers or groups",
     )
-    .when(|model| has_two_panes(model) || *model.page() == Page::whole(Screen::Pulse)),
+    .when(|model| has_two_panes(model) || model.shows_overview()),
     command(
         CommandAction::Zoom,
         "zoom",

@@ -103,8 +103,8 @@ impl Areas {
                 _ => (Some(events), Some(timeline)),
             };
         }
-        let panes = list_and_detail(model, self.main).filter(|_| matches!(model.page(), Page::List { .. }));
-        (self.main, self.detail) = match (panes, model.is_zoomed, model.in_detail) {
+        (self.main, self.detail) = match (list_and_detail(model, self.main), model.is_zoomed, model.in_detail)
+        {
             (Some([list, detail]), false, _) => (list, Some(detail)),
             (Some(_), true, true) => (Rect { width: 0, ..self.main }, Some(self.main)),
             _ => (self.main, None),
@@ -142,7 +142,7 @@ impl Areas {
 /// Returns the areas of a list and its detail, if there is room for both. A short list lies above the detail, where it
 /// has room for all its columns.
 fn list_and_detail(model: &Model, area: Rect) -> Option<[Rect; 2]> {
-    if area.width < TWO_PANES {
+    if area.width < TWO_PANES || matches!(model.page(), Page::Detail(_)) {
         return None;
     }
 

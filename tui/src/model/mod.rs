@@ -420,6 +420,11 @@ impl Model {
         }
     }
 
+    /// Returns true if the page is the overview.
+    pub fn shows_overview(&self) -> bool {
+        *self.page() == Page::whole(Screen::Pulse)
+    }
+
     /// Returns true if the page lists all topics or their partitions.
     pub fn lists_all_topics(&self) -> bool {
         matches!(

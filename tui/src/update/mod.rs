@@ -258,7 +258,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::Back => return record_browser::back(model).unwrap_or_else(|| back(model)),
         CommandAction::Go(screen) => open_pages(model, vec![Page::whole(screen)]),
         CommandAction::Previous => model.previous.take().into_iter().for_each(|path| open_pages(model, path)),
-        CommandAction::NextPane if overview_keys::is_open(model) => overview_keys::next_pane(model),
+        CommandAction::NextPane if model.shows_overview() => overview_keys::next_pane(model),
         CommandAction::NextPane => model.in_detail = !model.in_detail,
         CommandAction::Zoom => model.is_zoomed = !model.is_zoomed,
         CommandAction::Filter
@@ -406,7 +406,7 @@ fn move_cursor(model: &mut Model, by: isize) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
         return;
     }
-    if overview_keys::is_open(model) && overview_keys::step(model, by) {
+    if model.shows_overview() && overview_keys::step(model, by) {
         return;
     }
     let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
@@ -663,7 +663,7 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         model.in_detail = true;
         return Vec::new();
     }
-    if overview_keys::is_open(model) {
+    if model.shows_overview() {
         let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
         let was_picked = std::mem::replace(&mut model.picked, clicked.clone());
         if clicked.is_some() || was_picked.is_some() {
@@ -722,7 +722,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.topics.dedup();
     focus.partitions.sort();
     focus.partitions.dedup();
-    let has_groups = *model.page() == Page::whole(Screen::Pulse);
+    let has_groups = model.shows_overview();
     focus.group_list = screen == Screen::Groups || has_groups;
     if has_groups {
         let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);

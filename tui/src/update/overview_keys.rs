@@ -3,13 +3,8 @@
 use ratatui::layout::{Position, Rect};
 
 use crate::layout::{self, Areas, PANE_MARGIN, below};
-use crate::model::{Model, Page, Screen, overview};
+use crate::model::{Model, Screen, overview};
 use crate::tables::Entity;
-
-/// Returns true if the page is the overview.
-pub fn is_open(model: &Model) -> bool {
-    *model.page() == Page::whole(Screen::Pulse)
-}
 
 /// Moves the selection from the partitions to the brokers, from there to the groups, and back.
 pub fn next_pane(model: &mut Model) {
@@ -47,8 +42,10 @@ pub fn entity_at(model: &Model, position: Position) -> Option<Entity> {
 
 /// Ends the selection of an object that is no longer shown, so that no key acts on it.
 pub fn forget_hidden(model: &mut Model) {
-    let Some(picked) = model.picked.as_ref().filter(|_| is_open(model)) else { return };
-    if !panes(model).iter().any(|(_, entities)| entities.contains(picked)) {
+    if let Some(picked) = &model.picked
+        && model.shows_overview()
+        && !panes(model).iter().any(|(_, entities)| entities.contains(picked))
+    {
         model.picked = None;
     }
 }

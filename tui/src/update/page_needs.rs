@@ -19,7 +19,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
             list.sort.is_some_and(|(sorted, _)| sorted == *column) || list.filter.compares(column)
         });
     }
-    if *model.page() == Page::whole(Screen::Pulse) {
+    if model.shows_overview() {
         shown.measured = overview::measured_topics(&model.live);
         shown.measures_sum = true;
     }
