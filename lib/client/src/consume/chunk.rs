@@ -4,7 +4,7 @@
 //! than in the response.
 
 use bytes::Bytes;
-use kr_wire::batch::{Batch, BatchError, Payload};
+use kr_wire::batch::{Batch, BatchError, BatchHeader, Payload};
 use kr_wire::compression::Limit;
 use kr_wire::ids::Offset;
 
@@ -87,6 +87,11 @@ impl StoredBatch {
         let batch = Batch::parse(&self.bytes).ok().filter(|_| self.is_verified)?;
         let is_inside = self.until.is_none_or(|until| batch.header.next_offset() <= until);
         (is_inside && batch.header.base_offset >= self.from).then_some(batch)
+    }
+
+    /// Returns the header of the batch, unless it has an old format.
+    pub fn header(&self) -> Option<BatchHeader> {
+        Some(Batch::parse(&self.bytes).ok()?.header)
     }
 
     /// Returns the size of the batch in bytes, as received.

@@ -8,6 +8,7 @@
 //! requests it. A member that reads without end and has joined once outlasts every temporary failure of its coordinator.
 
 mod assignment;
+mod read_epochs;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -38,6 +39,7 @@ use crate::retry;
 use crate::routing::{RetryLoop, Route};
 
 use assignment::AssignedTopics;
+use read_epochs::ReadEpochs;
 
 /// `protocol.type` of consumers.
 const CONSUMER: &str = "consumer";
@@ -132,6 +134,7 @@ pub struct GroupConsumer {
     resumed: BTreeMap<TopicPartition, Offset>,
     /// Offsets of the last successful commit.
     committed: BTreeMap<TopicPartition, Offset>,
+    read_epochs: ReadEpochs,
 }
 
 impl GroupConsumer {
@@ -149,6 +152,7 @@ impl GroupConsumer {
             first_counts: BTreeMap::new(),
             resumed: BTreeMap::new(),
             committed: BTreeMap::new(),
+            read_epochs: ReadEpochs::default(),
         }
     }
 
@@ -185,7 +189,13 @@ impl GroupConsumer {
             // Without partitions, there is nothing to read until the next rebalance.
             let has_work = self.options.to_the_end || self.assigned != Some(0);
             tokio::select! {
-                event = self.consumer.next_event(), if has_work => return Ok(event?.map(GroupEvent::Read)),
+                event = self.consumer.next_event(), if has_work => {
+                    let event = event?;
+                    if let Some(ReadEvent::Records(chunk)) = &event {
+                        self.read_epochs.add(chunk);
+                    }
+                    return Ok(event.map(GroupEvent::Read));
+                }
                 () = tokio::time::sleep_until(heartbeat_at) => {}
             }
             self.heartbeat(generation).await?;
@@ -398,7 +408,9 @@ impl GroupConsumer {
             let partition = OffsetCommitRequestPartition::default()
                 .with_partition_index(topic_partition.partition.0)
                 .with_committed_offset(offset.0)
-                .with_committed_leader_epoch(LeaderEpoch::to_wire(None))
+                .with_committed_leader_epoch(LeaderEpoch::to_wire(
+                    self.read_epochs.before(topic_partition, *offset),
+                ))
                 .with_committed_metadata(Some(StrBytes::default()));
             (topic_partition, partition)
         });
