@@ -136,8 +136,13 @@ fn listeners(settings: &Properties, brokers: u32) -> (Variables, Vec<String>) {
     if advertised.is_empty() || !settings.is_broker() {
         return (Variables::new(), vec![format!("9092-{0}:9092-{0}", 9091 + brokers)]);
     }
-    let (mut taken, mut bound, mut public, mut published) =
-        (Vec::<u32>::new(), Vec::new(), Vec::new(), Vec::new());
+
+    // A container cannot see which ports its file publishes. If no listener is for the host, it may be any of them.
+    let has_listener_for_host = advertised.iter().any(|listener| !is_service(listener.host));
+    let mut taken = Vec::<u32>::new();
+    let mut bound = Vec::new();
+    let mut public = Vec::new();
+    let mut published = Vec::new();
     for Listener { name, host, port } in advertised {
         let mut port = u32::from(port);
         while taken.iter().any(|other| other.abs_diff(port) < brokers) {
@@ -146,8 +151,11 @@ fn listeners(settings: &Properties, brokers: u32) -> (Variables, Vec<String>) {
         taken.push(port);
         bound.push(format!("{name}://:{port}"));
         public.push(format!("{name}://{host}:{port}"));
-        published.extend((!is_service(host)).then(|| format!("{port}-{0}:{port}-{0}", port + brokers - 1)));
+        if !has_listener_for_host || !is_service(host) {
+            published.push(format!("{port}-{0}:{port}-{0}", port + brokers - 1));
+        }
     }
+
     let variables = [("KAFKA_LISTENERS", bound), ("KAFKA_ADVERTISED_LISTENERS", public)];
     (variables.map(|(name, entries)| (name.to_owned(), entries.join(","))).into(), published)
 }

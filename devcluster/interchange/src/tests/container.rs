@@ -188,6 +188,15 @@ fn passwords_in_an_older_format_file_become_credentials() {
 }
 
 #[test]
+fn service_for_a_broker_that_advertises_only_its_name_publishes_its_ports() {
+    let variables = "KAFKA_ZOOKEEPER_CONNECT=zk
+        KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3
+        KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka1:9092";
+    let refusal = plan(variables, dev()).unwrap_err();
+    assert!(refusal.contains(r#"ports: ["9092-9094:9092-9094"]"#), "{refusal}");
+}
+
+#[test]
 fn broker_that_needs_others_is_refused_with_a_service_that_starts() {
     let variables = "KAFKA_ZOOKEEPER_CONNECT=zk
         KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3
