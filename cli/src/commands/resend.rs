@@ -215,6 +215,9 @@ async fn prepare(
             "left out {records} that earlier runs have sent or skipped; --again includes them"
         ));
     }
+    if plan.tally.unmatched > 0 {
+        context.note(&format!("--where leaves out {}", counted(plan.tally.unmatched, "record")));
+    }
     if plan.tally.copies > 0 {
         let letters = counted(plan.tally.copies, "dead letter");
         context.warn(&format!(

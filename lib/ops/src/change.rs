@@ -337,6 +337,8 @@ pub struct Resend {
     pub targets: Vec<ResendTarget>,
     /// Number of records that are only marked as done.
     pub skipped: u64,
+    /// Descriptions of the first selected records.
+    pub examples: Vec<String>,
 }
 
 /// Topic that receives records again.

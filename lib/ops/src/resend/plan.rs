@@ -74,11 +74,12 @@ pub async fn plan(
             }
             match matches(&letter.record).await {
                 Ok(true) => selected.push(letter),
-                Ok(false) => {}
+                Ok(false) => plan.tally.unmatched += 1,
                 Err(reason) => plan.tally.fail(&letter.record, *reason),
             }
         }
         for (letter, record) in plan.router.route(selected, &mut plan.tally).await?.into_iter().take(left) {
+            plan.tally.add_example(&letter.record);
             part.selected.set(letter.offsets, Mark::Unconfirmed);
             *plan.tally.records.entry(record.map(|record| record.topic)).or_default() += 1;
             left -= 1;
@@ -230,6 +231,7 @@ impl ResendPlan {
             group: self.group.clone(),
             targets: self.tally.records.iter().filter_map(target).collect(),
             skipped: self.tally.records.get(&None).copied().unwrap_or(0),
+            examples: self.tally.examples.clone(),
         }
     }
 }

@@ -106,9 +106,9 @@ impl Router {
             (_, None, None) => {
                 let reason =
                     Failure::new("NO_ORIGIN", &*record.topic, "no header names the topic to send it to");
-                return Ok(Err(Box::new(
-                    reason.hint("name a topic with --to, or leave such records behind with --skip"),
-                )));
+                return Ok(Err(Box::new(reason.hint(
+                    "name a topic with --to, or leave one behind with --record PARTITION:OFFSET --skip",
+                ))));
             }
         };
         // Headers must not make the command read an internal topic either.

@@ -13,6 +13,10 @@ use crate::report::Failure;
 /// Maximum number of separate reasons. Headers can name any number of topics.
 const REASONS_MAX: usize = 100;
 
+/// Number of selected records that a preview shows, and of the characters of each key and value.
+const EXAMPLES_MAX: usize = 5;
+const EXAMPLE_CHARACTERS: usize = 60;
+
 /// Records that have failed for the same reason.
 #[derive(Debug)]
 struct FailedRecords {
@@ -31,6 +35,10 @@ pub struct Tally {
     pub originals: BTreeMap<Arc<str>, BTreeSet<String>>,
     /// Number of records that are left out because an earlier run has sent or skipped them.
     pub done_before: u64,
+    /// Number of records that do not match the user's condition.
+    pub unmatched: u64,
+    /// Descriptions of the first selected records.
+    pub examples: Vec<String>,
     /// Number of dead letters of share groups that replace their missing originals.
     pub copies: u64,
     /// Offsets that could not be read.
@@ -40,7 +48,29 @@ pub struct Tally {
     failed: Vec<FailedRecords>,
 }
 
+/// Returns the start of a key or a value, quoted.
+fn excerpt(data: Option<&[u8]>) -> String {
+    let Some(data) = data else { return "null".to_owned() };
+    match std::str::from_utf8(data) {
+        Ok(text) if text.chars().count() > EXAMPLE_CHARACTERS => {
+            format!("{:?}...", text.chars().take(EXAMPLE_CHARACTERS).collect::<String>())
+        }
+        Ok(text) => format!("{text:?}"),
+        Err(_) => counted(data.len(), "byte"),
+    }
+}
+
 impl Tally {
+    /// Describes a selected record for the preview, if it is among the first.
+    pub(super) fn add_example(&mut self, record: &ConsumedRecord) {
+        if self.examples.len() < EXAMPLES_MAX {
+            let key = excerpt(record.key.as_deref());
+            let value = excerpt(record.value.as_deref());
+            self.examples
+                .push(format!("{}:{} with key {key} and value {value}", record.partition, record.offset));
+        }
+    }
+
     /// Counts a record that is not sent, or may not have been.
     pub(super) fn fail(&mut self, record: &ConsumedRecord, mut reason: Failure) {
         let find = |failed: &[FailedRecords], reason: &Failure| {

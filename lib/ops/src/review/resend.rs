@@ -9,7 +9,10 @@ use crate::change::{Resend, ResendTarget};
 /// Maximum number of groups that are named for a target.
 const GROUPS_NAMED: usize = 10;
 
-pub(super) fn send(Resend { source, group, targets, skipped }: &Resend, review: &mut Review) -> Step {
+pub(super) fn send(
+    Resend { source, group, targets, skipped, examples }: &Resend,
+    review: &mut Review,
+) -> Step {
     let unknown = targets.iter().filter(|target| !target.knows_all_groups);
     review.warn(unknown.map(|target| format!("cannot tell all groups that read \"{}\"", target.topic)));
     let mut step = if *skipped > 0 {
@@ -31,6 +34,12 @@ pub(super) fn send(Resend { source, group, targets, skipped }: &Resend, review: 
         step.operations.extend(group.is_some().then_some(Operation::GROUP_OFFSETS_SET));
         step
     };
+    step.effects.extend(examples.iter().map(|example| format!("includes record {example}")));
+    let selected = skipped + targets.iter().map(|target| target.records).sum::<u64>();
+    let unlisted = selected.saturating_sub(examples.len() as u64);
+    if unlisted > 0 {
+        step.effects.push(format!("and {}", counted(unlisted, "more record")));
+    }
     step.effects.extend(group.as_ref().map(|group| format!("group {group} stores the progress")));
     step
 }
