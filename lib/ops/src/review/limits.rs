@@ -6,6 +6,7 @@ use kr_health::nodes::Settings;
 
 use super::verdict::Risk;
 use crate::config::key_change::KeyChange;
+use crate::topic::retention::parse_limit;
 
 /// Consequence of a shorter retention.
 pub const DELETES: &str = "older records will be deleted";
@@ -35,9 +36,8 @@ pub fn missing_policy(key: &str, topic: &Settings) -> Option<&'static str> {
     list_items(&topic.get("cleanup.policy")?.value).all(|policy| policy != needed).then_some(needed)
 }
 
-/// Returns a limit as a number. Negative values mean that there is none.
 fn limit(value: Option<&str>) -> Option<i64> {
-    value?.trim().parse().ok().map(|number: i64| if number < 0 { i64::MAX } else { number })
+    value.and_then(parse_limit)
 }
 
 /// Returns the consequences of a change for a topic that then has these configs. Unknown values count as a loss.

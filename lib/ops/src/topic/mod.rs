@@ -8,4 +8,5 @@ pub mod measure;
 pub mod partition_set;
 pub mod pattern;
 pub mod readers;
+pub mod retention;
 pub mod usage;
