@@ -4206,7 +4206,8 @@ module completions {
     --no-groups               # Copy no offsets of groups
     --no-schemas              # Copy no schemas, and leave the schema ids in the records as they are
     --list                    # Check the archive and list its topics, without a cluster
-    --verify                  # Compare records, offsets, configs and schemas of both sides afterwards; with --dry-run, only compare
+    --verify                  # Compare both sides afterwards, and exit with 3 if something is lost; with --dry-run, only compare
+    --strict                  # Also exit with 3 for differences without a loss, as before a cut-over
     --rate: string            # Maximum rate of reading per second: 100 for records, 1MiB for bytes
     --progress-dir: path      # Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
     --dry-run                 # Show what would change, without changing anything

@@ -201,7 +201,10 @@ mod tests {
     }
 
     fn ended() -> ChangeEnd {
-        let undo = UndoData::DeleteTopics { topics: BTreeMap::from([("orders".to_owned(), None)]) };
+        let undo = UndoData::DeleteTopics {
+            topics: BTreeMap::from([("orders".to_owned(), None)]),
+            written: BTreeMap::new(),
+        };
         ChangeEnd {
             at: "2026-11-21T05:49:17Z".to_owned(),
             outcome: Outcome::Done,

@@ -20,6 +20,9 @@ pub enum UndoData {
     DeleteTopics {
         /// Names of the topics, with their ids if known.
         topics: BTreeMap<String, Option<String>>,
+        /// Number of records that the change itself has written to each topic.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        written: BTreeMap<String, i64>,
     },
     /// Create deleted topics again. Their records and committed offsets stay lost.
     CreateTopics {
@@ -259,7 +262,7 @@ impl UndoData {
     pub fn is_empty(&self) -> bool {
         match self {
             Self::Configs { resources } => resources.is_empty(),
-            Self::DeleteTopics { topics } => topics.is_empty(),
+            Self::DeleteTopics { topics, .. } => topics.is_empty(),
             Self::CreateTopics { topics } => topics.is_empty(),
             Self::GroupOffsets { offsets, .. } => offsets.is_empty(),
             Self::OffsetsOfGroups { groups } => groups.values().all(Vec::is_empty),

@@ -198,20 +198,7 @@ impl Packer {
     /// Adds a record, with other schema ids where `ids` has them.
     pub fn push(&mut self, record: &RecordRef<'_>, ids: Fields<Option<SchemaId>>) {
         let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-        if self.open.as_ref().is_some_and(|(builder, _)| builder.size() + size > self.max_bytes) {
-            self.close();
-        }
-        let (builder, runs) = self.open.get_or_insert_with(|| {
-            (
-                BatchBuilder::new(Offset::ZERO)
-                    .codec(self.codec.or(record.batch.attributes.codec().ok()).unwrap_or_default()),
-                Vec::new(),
-            )
-        });
-        match runs.last_mut() {
-            Some(run) if run.end() == record.offset.0 => run.1 += 1,
-            _ => runs.push(Run(record.offset.0, 1)),
-        }
+        let builder = self.builder_for(record.offset.0, size, record.batch.attributes.codec().ok());
         let mut headers: Vec<_> = record.headers.clone().collect();
         let mut data = Fields { key: record.key, value: record.value };
         let rewritten = RecordField::BOTH.map(|field| {
@@ -227,6 +214,32 @@ impl Packer {
             }
         }
         builder.push_stored(record.timestamp_ms.unwrap_or(-1), data.key, data.value, &headers);
+    }
+
+    /// Adds a tombstone that stands for a source offset.
+    pub fn push_tombstone(&mut self, offset: i64, key: &[u8], timestamp_ms: Option<i64>) {
+        self.builder_for(offset, key.len(), None).push_stored(
+            timestamp_ms.unwrap_or(-1),
+            Some(key),
+            None,
+            &[],
+        );
+    }
+
+    /// Notes the source offset of the next record, and returns the batch that has room for it.
+    fn builder_for(&mut self, offset: i64, size: usize, codec: Option<Codec>) -> &mut BatchBuilder {
+        if self.open.as_ref().is_some_and(|(builder, _)| builder.size() + size > self.max_bytes) {
+            self.close();
+        }
+
+        let codec = self.codec.or(codec).unwrap_or_default();
+        let (builder, runs) =
+            self.open.get_or_insert_with(|| (BatchBuilder::new(Offset::ZERO).codec(codec), Vec::new()));
+        match runs.last_mut() {
+            Some(run) if run.end() == offset => run.1 += 1,
+            _ => runs.push(Run(offset, 1)),
+        }
+        builder
     }
 
     fn close(&mut self) {

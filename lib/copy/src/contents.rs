@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
 use kr_ops::report::Failure;
+use kr_ops::topic::retention::{has_policy, limit};
 use kr_wire::ids::PartitionId;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +29,21 @@ pub struct Contents {
     /// Topic, partition and offsets of records that were deleted before they were copied.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<(String, i32, Range<i64>)>,
+    /// Topics of earlier runs that the source no longer has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deleted_topics: Vec<String>,
+}
+
+/// State of an archived topic in its source, as the later runs have found it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TopicState {
+    /// No run has found the topic deleted.
+    #[default]
+    Live,
+    /// The source has deleted it.
+    Deleted,
+    /// The source has created another topic with its name, so it has a new name in the archive.
+    Replaced,
 }
 
 /// Topic of a source.
@@ -53,6 +69,9 @@ pub struct SourceTopic {
     pub hidden_offsets: BTreeMap<i32, u64>,
     /// Oldest timestamp of the records at which the partitions start, in milliseconds since 1970.
     pub oldest_timestamp: Option<i64>,
+    /// State in the source. It follows from the later runs of an archive, and is not stored.
+    #[serde(skip)]
+    pub state: TopicState,
 }
 
 /// Group of a source.
@@ -87,7 +106,7 @@ pub(crate) fn partition_of(topic: &str, index: i32) -> TopicPartition {
 
 /// Returns true if a topic with these configs is known to be compacted.
 pub(crate) fn is_compacted(configs: &BTreeMap<String, String>) -> bool {
-    configs.get("cleanup.policy").is_some_and(|policy| policy.contains("compact"))
+    has_policy(configs, "compact") == Some(true)
 }
 
 /// Config for the time after which compaction removes a tombstone.
@@ -96,11 +115,18 @@ pub(crate) const TOMBSTONE_RETENTION: &str = "delete.retention.ms";
 impl SourceTopic {
     /// Returns true if compaction may have removed tombstones since an earlier run, whose time may be unknown.
     pub(crate) fn may_lack_tombstones(&self, earlier_ms: Option<i64>) -> bool {
-        let kept_ms: Option<i64> =
-            self.effective_configs.get(TOMBSTONE_RETENTION).and_then(|ms| ms.parse().ok());
+        let kept_ms = limit(&self.effective_configs, TOMBSTONE_RETENTION);
         let now_ms = jiff::Timestamp::now().as_millisecond();
         is_compacted(&self.effective_configs)
             && earlier_ms.zip(kept_ms).is_none_or(|(ms, kept)| now_ms.saturating_sub(ms) > kept)
+    }
+
+    /// Returns true if a later run describes another topic with the same name. Before Kafka 2.8, topics have no ids.
+    pub(crate) fn is_replaced_by(&self, later: &Self) -> bool {
+        match (&self.id, &later.id) {
+            (Some(id), Some(later_id)) => id != later_id,
+            _ => self.state != TopicState::Live,
+        }
     }
 
     /// Returns a failure if the configs of the topic could not be read.

@@ -15,6 +15,7 @@ use kr_wire::compression::Codec;
 
 use crate::batch::{CopyBatch, Packer, SourceBatch, end_of};
 use crate::schemas::{SchemaCopy, StrayIds};
+use crate::tombstones::MissedTombstones;
 
 /// Use of the converted batches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,13 +51,15 @@ pub(crate) struct Converter {
     pub schemas: Option<SchemaCopy>,
     /// Search for schema ids, if the source has no schemas although they are wanted.
     pub stray_ids: Option<StrayIds>,
+    /// Tombstones to add at offsets without a record.
+    pub missed_tombstones: BTreeMap<TopicPartition, MissedTombstones>,
     /// Compression of all batches, instead of their own.
     pub codec: Option<Codec>,
     pub purpose: Purpose,
 }
 
 impl Converter {
-    /// Returns the selected records of the batches whose offsets are in the range.
+    /// Returns the selected records of the batches whose offsets are in the range. The batches cover all of it.
     pub async fn convert(
         &mut self,
         partition: &TopicPartition,
@@ -67,9 +70,14 @@ impl Converter {
         let mut packer = Packer::with_codec(if is_comparing { Some(Codec::None) } else { self.codec });
         self.stray_ids.iter_mut().for_each(|ids| ids.examine(partition, batches, is_comparing));
         let examines = self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
+        let adds_tombstones =
+            !is_comparing && self.missed_tombstones.get(partition).is_some_and(|missed| missed.count() > 0);
+        let mut first_free = range.start;
+
         for batch in batches {
             let unchanged = batch.unchanged().filter(|(whole, runs)| {
-                range.contains(&runs[0].0)
+                !adds_tombstones
+                    && range.contains(&runs[0].0)
                     && end_of(runs) <= range.end
                     && self.keeps(whole, batches.len() == 1)
             });
@@ -98,6 +106,10 @@ impl Converter {
                     None => Fields::default(),
                 };
                 is_changed |= ids.key.is_some() || ids.value.is_some();
+                if adds_tombstones {
+                    self.add_tombstones(partition, first_free..record.offset.0, &mut packer);
+                    first_free = record.offset.0 + 1;
+                }
                 match unchanged {
                     Some(_) => kept.push((record, ids)),
                     None => packer.push(&record, ids),
@@ -108,7 +120,23 @@ impl Converter {
                 None => kept.iter().for_each(|(record, ids)| packer.push(record, *ids)),
             }
         }
+
+        if adds_tombstones {
+            self.add_tombstones(partition, first_free..range.end, &mut packer);
+        }
         Ok(packer.finish())
+    }
+
+    fn add_tombstones(&mut self, partition: &TopicPartition, free_offsets: Range<i64>, packer: &mut Packer) {
+        if let Some(missed) = self.missed_tombstones.get_mut(partition) {
+            missed.fill(free_offsets, packer);
+        }
+    }
+
+    /// Returns the number of tombstones that are still to be added to a topic.
+    pub fn missed_tombstones_in(&self, topic: &str) -> usize {
+        let of_topic = self.missed_tombstones.iter().filter(|(partition, _)| &*partition.topic == topic);
+        of_topic.map(|(_, missed)| missed.count()).sum()
     }
 
     /// Returns true if a batch has a suitable size and compression.

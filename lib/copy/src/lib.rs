@@ -9,6 +9,7 @@
 //! are, each with the offsets that its records have in the source. These offsets let a copy continue and translate committed
 //! offsets. `compare` finds them again from the records of both sides, for `--verify` and for a copy without its file.
 
+mod affected;
 pub mod archive;
 pub mod backup;
 mod batch;
@@ -17,14 +18,16 @@ mod contents;
 mod convert;
 mod losses;
 mod mapping;
+mod read_progress;
 mod reader;
 mod schemas;
 mod selection;
 mod source;
 mod tally;
 pub mod target;
+mod tombstones;
 
-pub use contents::Contents;
+pub use contents::{Contents, TopicState};
 pub use selection::{GroupChoice, Selection};
 pub use source::Source;
 pub use tally::{TopicCopy, TranslatedOffset};

@@ -11,8 +11,17 @@ use crate::contents::partition_of;
 
 const GAP_END: &str = " were deleted before they were copied";
 
-/// Failures that `--verify` counts as differences between the sides.
-pub(crate) const DIFFERENCES: [&str; 6] = [
+/// Difference between a source and its target.
+#[derive(Debug)]
+pub(crate) enum Difference {
+    /// The target lacks something, or an application would get wrong records from it. `--verify` fails.
+    Loss(Failure),
+    /// Nothing is lost, or that is only a guess. It is a warning, unless the user wants equal sides with `--strict`.
+    Harmless(Failure),
+}
+
+/// Failures that `--verify` counts as losses.
+pub(crate) const LOSSES: [&str; 6] = [
     "ARCHIVE_INCOMPLETE",
     "OLDER_RECORDS",
     "RECORDS_DELETED",
@@ -63,5 +72,11 @@ pub(crate) fn open_transaction(partition: &TopicPartition, offsets: u64) -> Fail
         counted(offsets, "record")
     );
     Failure::new("OPEN_TRANSACTION", partition.to_string(), message)
-        .hint("copy from the cluster again when that has ended")
+        .hint("copy from the cluster again when that has ended, or wait longer with --timeout")
+}
+
+/// Returns the difference for an open transaction that hides no records but its own.
+pub(crate) fn uncommitted_records(partition: &TopicPartition) -> Difference {
+    let message = format!("{partition} ends with an open transaction, whose records are not copied yet");
+    Difference::Harmless(Failure::new("OPEN_TRANSACTION", partition.to_string(), message))
 }

@@ -169,10 +169,11 @@ impl<'a> Reader<'a> {
             batches.iter().map(|batch| batch.stored.count().unwrap_or(count)).sum::<usize>().min(count);
         let seconds =
             self.limit.as_ref().map(|(rate, _)| rate.seconds(count, batches.iter().map(size).sum()));
-        let converted = self.converter.convert(&partition, &range, &batches).await.and_then(|batches| {
-            let piece = Piece { partition: partition.clone(), batches, next };
-            Ok(paced(piece, seconds.unwrap_or(0.0))?)
-        });
+        let converted =
+            self.converter.convert(&partition, &(range.start..next), &batches).await.and_then(|batches| {
+                let piece = Piece { partition: partition.clone(), batches, next };
+                Ok(paced(piece, seconds.unwrap_or(0.0))?)
+            });
         match converted {
             Ok(pieces) => {
                 self.ready.extend(pieces.into_iter().map(|(piece, time)| (ReadStep::Records(piece), time)))

@@ -1,6 +1,7 @@
 //! Options that select what a copy reads, from a cluster or an archive.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use kr_client::{StartAt, StopBefore};
 use kr_ops::report::Failure;
@@ -10,6 +11,7 @@ use kr_records::rate::Rate;
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
+use crate::affected::Affected;
 use crate::contents::partition_of;
 
 /// Part of the topics to copy.
@@ -39,6 +41,10 @@ pub struct Selection {
     pub codec: Option<Codec>,
     /// True if the sides are compared afterwards.
     pub verifies: bool,
+    /// True if that comparison also fails for differences without a loss.
+    pub is_strict: bool,
+    /// Time for which transactions may stay open at the start.
+    pub transaction_wait: Duration,
     /// Directory for the temporary file of a comparison.
     pub temp_dir: PathBuf,
 }
@@ -52,7 +58,24 @@ pub enum GroupChoice {
     Named(Vec<String>),
 }
 
+impl GroupChoice {
+    /// Returns true if the user has asked for this very group.
+    pub(crate) fn names(&self, id: &str) -> bool {
+        matches!(self, Self::Named(ids) if ids.iter().any(|named| named == id))
+    }
+}
+
 impl Selection {
+    /// Returns true if a part of the source is selected. `has_topic` tests the name of a topic.
+    pub(crate) fn includes(&self, part: &Affected, has_topic: &dyn Fn(&str) -> bool) -> bool {
+        match part {
+            Affected::Topic(name) => has_topic(name),
+            Affected::Partition(name, index) => has_topic(name) && self.has_partition(*index),
+            Affected::Group(id) => self.groups == GroupChoice::All || self.groups.names(id),
+            Affected::Groups => self.groups != GroupChoice::Named(Vec::new()),
+        }
+    }
+
     /// Returns a failure if a topic with this number of partitions lacks a selected one.
     pub(crate) fn missing_partition(&self, name: &str, count: i32) -> Option<Failure> {
         let index = self.partitions.iter().find_map(|set| set.first_from(count))?;

@@ -1,7 +1,9 @@
 //! Determines what a copy contains. The offsets of groups are read before the ends of the partitions, and the schemas
 //! after them, so that the records cover the first and need only the second.
 
+mod archive;
 mod checks;
+mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -10,30 +12,29 @@ use kr_client::admin::{
     AclOperation, ConfigDetail, ConfigSource, ConfigTarget, GroupType, Listing, OffsetSpec, TopicPartition,
 };
 use kr_client::cluster_view::Topic;
-use kr_client::consume::ReadNotice;
 use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef};
-use kr_ops::error::{Kind, OpsError};
+use kr_ops::error::OpsError;
 use kr_ops::group::record_times::record_times;
 use kr_ops::manifest::config_value::is_throttle;
 use kr_ops::observer::{Observer, warn_each};
-use kr_ops::report::{Failure, Report, failures, hidden_failure, successes};
+use kr_ops::report::{Failure, failures, hidden_failure};
 use kr_ops::review::copies::RETAINING_CONFIGS;
+use kr_ops::topic::retention::COMPACTION_DELAYS;
 use kr_records::newest;
 use kr_records::schemas::{DecoderOptions, RecordDecoder};
 use kr_registry::Registry;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
+use crate::affected::{Affected, AffectedParts};
 use crate::archive::Archive;
-use crate::contents::{
-    Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, TOMBSTONE_RETENTION, partition_of,
-};
+use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
 use crate::convert::{Converter, Purpose};
-use crate::losses::{open_transaction, truncated};
+use crate::losses::{Difference, open_transaction, truncated};
 use crate::reader::{Input, ReadStep, Reader, consumer_of};
 use crate::schemas::{SourceSchemas, StrayIds};
 use crate::selection::{GroupChoice, Selection};
-use crate::tally::{Tally, TopicCopy, length};
+use crate::tally::Tally;
 
 enum Origin {
     Cluster(Client),
@@ -46,13 +47,14 @@ pub struct Source {
     pub contents: Contents,
     /// Parts that were asked for but cannot be copied.
     pub failures: Vec<Failure>,
+    affected: AffectedParts,
     /// Schemas, if the source has any, until a target takes them.
     pub(crate) schemas: Option<SourceSchemas>,
     pub(crate) converter: Converter,
     /// Partitions that an archive has only partly, so that committed offsets cannot be translated.
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// Known differences to the cluster that the records come from.
-    shortcomings: Vec<Failure>,
+    shortcomings: Vec<Difference>,
     /// The selection, whose filter is in the converter.
     pub(crate) selection: Selection,
     origin: Origin,
@@ -77,8 +79,29 @@ impl Source {
             ..Converter::default()
         };
         let schemas = schemas.filter(|_| selection.has_schemas);
-        let (failures, incomplete, shortcomings) = Default::default();
-        Self { contents, failures, schemas, converter, incomplete, shortcomings, selection, origin }
+        Self {
+            contents,
+            failures: Vec::new(),
+            affected: AffectedParts::default(),
+            schemas,
+            converter,
+            incomplete: BTreeSet::new(),
+            shortcomings: Vec::new(),
+            selection,
+            origin,
+        }
+    }
+
+    /// Adds failures whose targets are names of topics.
+    pub fn fail_topics(&mut self, failures: Vec<Failure>) {
+        for failure in failures {
+            self.fail(Affected::Topic(failure.target.clone()), failure);
+        }
+    }
+
+    fn fail(&mut self, part: Affected, failure: Failure) {
+        self.affected.add(&failure, part);
+        self.failures.push(failure);
     }
 
     /// Looks up the offsets, configs and groups of topics in a cluster.
@@ -104,14 +127,15 @@ impl Source {
         );
         // Without this check, a topic that cannot be read would still be created in the target.
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-        source.failures = failures(kr_ops::denied::topics(client, &names, AclOperation::Read, "read").await);
+        source
+            .fail_topics(failures(kr_ops::denied::topics(client, &names, AclOperation::Read, "read").await));
         topics.retain(|topic| source.failures.iter().all(|failure| failure.target != topic.name));
         if topics.is_empty() {
             return Ok(source);
         }
         source.read_topics(client, &topics).await?;
         let active = source.read_groups(client).await?;
-        source.read_offsets(client).await?;
+        source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
         let active = active.iter().filter(|id| source.contents.groups.contains_key(*id));
@@ -141,7 +165,7 @@ impl Source {
                     .unwrap_or(i16::MAX),
                 configs: entries.is_some().then_some(own),
                 effective_configs: values(&|name, _| {
-                    RETAINING_CONFIGS.contains(&name) || name == TOMBSTONE_RETENTION
+                    RETAINING_CONFIGS.contains(&name) || COMPACTION_DELAYS.contains(&name)
                 }),
                 ..SourceTopic::default()
             };
@@ -162,16 +186,26 @@ impl Source {
         if *choice == GroupChoice::All {
             let hint = "name the groups with --group, or leave them out with --no-groups";
             let hidden = client.hidden(Listing::Groups).await;
-            self.failures.extend(hidden.map(|hidden| hidden_failure(&hidden).hint(hint)));
-            self.failures
-                .extend(unasked.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error)));
+            let hidden = hidden.map(|hidden| hidden_failure(&hidden).hint(hint));
+            let unasked =
+                unasked.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error));
+            for failure in hidden.into_iter().chain(unasked) {
+                self.fail(Affected::Groups, failure);
+            }
         } else {
             listed.retain(|group| types.contains_key(&group.id));
         }
         for group in &listed {
             types.insert(group.id.clone(), group_type_of(group.group_type.as_deref()));
         }
-        for (id, offsets) in successes(client.offsets_of_groups(&types).await, &mut self.failures) {
+        for (id, offsets) in client.offsets_of_groups(&types).await {
+            let offsets = match offsets {
+                Ok(offsets) => offsets,
+                Err(error) => {
+                    self.fail(Affected::Group(id.clone()), Failure::of(id, &error));
+                    continue;
+                }
+            };
             let offsets = offsets.into_iter().map(|(partition, committed)| SourceOffset {
                 topic: partition.topic.to_string(),
                 partition: partition.partition.0,
@@ -186,32 +220,42 @@ impl Source {
         Ok(listed.into_iter().map(|group| group.id).collect())
     }
 
-    async fn read_offsets(&mut self, client: &Client) -> Result<(), OpsError> {
-        let (selection, mut plans) = (&self.selection, Vec::new());
+    /// Returns the plans for reading the selected partitions.
+    fn read_plans(&mut self) -> Vec<ReadPlan> {
+        let mut plans = Vec::new();
         for (name, topic) in &self.contents.topics {
-            self.failures.extend(selection.missing_partition(name, topic.partitions));
-            plans.extend((0..topic.partitions).filter(|index| selection.has_partition(*index)).map(
-                |index| ReadPlan {
-                    topic_partition: partition_of(name, index),
-                    start: selection.start,
-                    to_the_end: true,
-                    stop: selection.stop,
-                },
-            ));
+            self.failures.extend(self.selection.missing_partition(name, topic.partitions));
+            let indexes = (0..topic.partitions).filter(|index| self.selection.has_partition(*index));
+            plans.extend(indexes.map(|index| ReadPlan {
+                topic_partition: partition_of(name, index),
+                start: self.selection.start,
+                to_the_end: true,
+                stop: self.selection.stop,
+            }));
         }
-        let located =
-            successes(client.spans_of(&plans, IsolationLevel::ReadCommitted).await, &mut self.failures);
+        plans
+    }
+
+    async fn read_offsets(&mut self, client: &Client, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let plans = self.read_plans();
+        let mut located = BTreeMap::new();
+        for (partition, span) in client.spans_of(&plans, IsolationLevel::ReadCommitted).await {
+            match span {
+                Ok(span) => drop(located.insert(partition, span)),
+                Err(error) => self.fail((&partition).into(), Failure::of(partition.to_string(), &error)),
+            }
+        }
+        self.wait_for_transactions(client, &plans, &mut located, observer).await;
+
         for (partition, span) in located {
             let end = span.range.until.unwrap_or(span.range.from).0;
             let Some(topic) = self.contents.topics.get_mut(&*partition.topic) else { continue };
             topic.offsets.insert(partition.partition.0, span.range.from.0.min(end)..end);
-            if let Some(ReadNotice::BehindTransaction(hidden)) = span.open_transaction() {
-                topic.hidden_offsets.insert(partition.partition.0, length(&(hidden.start.0..hidden.end.0)));
-            }
         }
-        if let Some(count) = selection.tail {
+        if let Some(count) = self.selection.tail {
             self.keep_newest(client, &plans, count).await?;
         }
+
         self.contents.topics.retain(|_, topic| !topic.offsets.is_empty());
         let starts = self.contents.ranges().into_iter().filter(|(_, range)| !range.is_empty());
         let starts = starts.map(|(partition, range)| (partition, Offset(range.start))).collect();
@@ -232,7 +276,7 @@ impl Source {
                 Ok(found) => topic.leader_epochs.extend(found.leader_epoch.map(|epoch| (index, epoch.0))),
                 Err(error) => {
                     topic.offsets.remove(&index);
-                    self.failures.push(Failure::of(partition.to_string(), &error));
+                    self.fail((&partition).into(), Failure::of(partition.to_string(), &error));
                 }
             }
         }
@@ -289,90 +333,36 @@ impl Source {
         Ok(())
     }
 
-    /// Selects from an archive that has been checked. `is_wanted` gets the name of each of its topics.
-    pub async fn of_archive(
-        mut archive: Archive,
-        is_wanted: &dyn Fn(&str) -> bool,
-        selection: Selection,
-    ) -> Result<Self, OpsError> {
-        let (mut contents, mut failures) = (archive.contents.clone(), Vec::new());
-        contents.selection = [contents.selection.as_str(), &selection.text].join(" ").trim().to_owned();
-        contents.topics.retain(|name, _| is_wanted(name));
-        for (name, topic) in &mut contents.topics {
-            failures.extend(selection.missing_partition(name, topic.partitions));
-            topic.offsets.retain(|index, _| selection.has_partition(*index));
-            topic
-                .hidden_offsets
-                .retain(|index, _| selection.has_partition(*index) && selection.stop.is_none());
-            topic
-                .configs
-                .iter_mut()
-                .for_each(|configs| configs.retain(|key, _| !selection.excludes_config(key)));
-        }
-        if let GroupChoice::Named(ids) = &selection.groups {
-            contents.groups.retain(|id, _| ids.contains(id));
-            contents.has_all_groups = false;
-        }
-        archive.narrow(&mut contents, selection.start, selection.stop).await?;
-        let (mut shortcomings, mut incomplete) =
-            (archive.shortcomings(&contents), archive.incomplete.clone());
-        incomplete.retain(|partition| contents.range_mut(partition).is_some());
-        let (lost, consequence) = match archive.is_salvaged {
-            true => (&mut shortcomings, ""),
-            false => (&mut failures, ", so its groups get no offsets"),
-        };
-        lost.extend(archive.damage());
-        lost.extend(incomplete.iter().map(|partition| {
-            let message = format!("the archive has only a part of {partition}{consequence}");
-            let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
-            Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) }
-        }));
-        incomplete.retain(|_| !archive.is_salvaged);
-        let schemas = (!archive.schemas.is_empty()).then(|| SourceSchemas::of_list(archive.schemas.clone()));
-        let mut source = Self::new(Origin::Archive(Box::new(archive)), contents, selection, schemas);
-        (source.failures, source.incomplete, source.shortcomings) = (failures, incomplete, shortcomings);
-        source.check_groups();
-        Ok(source)
-    }
-
     /// Keeps the committed offsets of the selected partitions, and adds a failure for each named group that has none.
     fn check_groups(&mut self) {
         self.contents.drop_other_offsets();
         let GroupChoice::Named(ids) = &self.selection.groups else { return };
-        for id in ids.iter().filter(|id| !self.contents.groups.contains_key(*id)) {
-            if self.failures.iter().all(|failure| failure.target != *id) {
+        let mut missing = ids.clone();
+        missing.retain(|id| !self.contents.groups.contains_key(id));
+        for id in missing {
+            if self.failures.iter().all(|failure| failure.target != id) {
                 let message = format!("group \"{id}\" has no committed offsets in the selected partitions");
-                self.failures.push(Failure::new("NOTHING_COMMITTED", id, message));
+                self.fail(Affected::Group(id.clone()), Failure::new("NOTHING_COMMITTED", id, message));
             }
         }
     }
 
     /// Returns a tally with all that the source is known to lack.
     pub(crate) fn start_tally(&mut self, observer: &mut dyn Observer) -> Tally {
-        let mut tally = Tally::new(std::mem::take(&mut self.failures), self.selection.verifies);
+        let mut tally = Tally::default();
+        tally.failures = std::mem::take(&mut self.failures);
+        tally.affected = std::mem::take(&mut self.affected);
+        tally.verifies = self.selection.verifies;
+        tally.is_strict = self.selection.is_strict;
+
         for (name, topic) in &self.contents.topics {
-            let hidden = topic.hidden_offsets.iter();
-            self.shortcomings
-                .extend(hidden.map(|(index, count)| open_transaction(&partition_of(name, *index), *count)));
+            for (index, count) in &topic.hidden_offsets {
+                self.shortcomings
+                    .push(Difference::Loss(open_transaction(&partition_of(name, *index), *count)));
+            }
         }
         tally.differ(self.shortcomings.drain(..), observer);
         tally
-    }
-
-    /// Lists the selected topics of an archive, with all that it is known to lack.
-    pub fn list(mut self, observer: &mut dyn Observer) -> Report<TopicCopy> {
-        self.selection.verifies = true;
-        let mut tally = self.start_tally(observer);
-        self.contents.topics.keys().for_each(|name| tally.add_topic(&self.contents, name, name, false));
-        tally.topics.values_mut().for_each(|topic| topic.is_listed = true);
-        if let Some(archive) = self.archive() {
-            observer.note(archive.summary());
-            for (partition, range) in self.contents.ranges() {
-                let stored = archive.stored(&partition, &range);
-                tally.count(&partition, (stored.records, stored.bytes));
-            }
-        }
-        tally.report()
     }
 
     /// Returns the offset at which a partition continues after `next`. The newest records may start later.

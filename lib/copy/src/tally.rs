@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
 use kr_ops::error::Kind;
-use kr_ops::observer::{Event, Observer, StepProgress, warn_each};
+use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, Report};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::affected::AffectedParts;
 use crate::batch::Piece;
-use crate::contents::{Contents, Ranges};
-use crate::losses::{DIFFERENCES, gap, is_purged};
+use crate::contents::{Contents, Ranges, TopicState};
+use crate::losses::{Difference, LOSSES, gap, is_purged};
+use crate::read_progress::ReadProgress;
 use crate::reader::ReadStep;
 
 /// Result of the copy of one topic.
@@ -33,6 +35,8 @@ pub struct TopicCopy {
     pub offsets: Vec<TranslatedOffset>,
     /// Records that are equal on both sides; null without `--verify`.
     pub verified: Option<u64>,
+    /// True if the topic is in an archive, and its source has deleted it since.
+    pub deleted_in_source: bool,
     /// True if the topic of an archive is only listed.
     #[serde(skip)]
     pub is_listed: bool,
@@ -57,22 +61,14 @@ pub(crate) struct Tally {
     /// Topics by their names in the source.
     pub topics: BTreeMap<String, TopicCopy>,
     pub failures: Vec<Failure>,
+    pub affected: AffectedParts,
     /// Source partitions that were not copied to their end.
     pub failed: BTreeSet<TopicPartition>,
-    /// True if the sides are compared, so that every difference is a failure.
+    /// True if the sides are compared, so that every loss is a failure.
     pub verifies: bool,
+    /// True if the other differences are failures too.
+    pub is_strict: bool,
     reading: ReadProgress,
-}
-
-/// Progress of a reader.
-#[derive(Debug, Default)]
-struct ReadProgress {
-    label: &'static str,
-    /// Offsets that are left in each partition.
-    left: Ranges,
-    total_offsets: u64,
-    read_offsets: u64,
-    read_bytes: u64,
 }
 
 /// Returns the number of offsets in a range.
@@ -80,41 +76,33 @@ pub(crate) fn length(range: &std::ops::Range<i64>) -> u64 {
     u64::try_from(range.end.saturating_sub(range.start)).unwrap_or(0)
 }
 
-impl ReadProgress {
-    fn advance(&mut self, piece: &Piece, observer: &mut dyn Observer) {
-        if let Some(left) = self.left.get_mut(&piece.partition) {
-            self.read_offsets += length(&(std::mem::replace(&mut left.start, piece.next)..piece.next));
-        }
-        self.read_bytes += piece.batches.iter().map(|batch| batch.bytes.len() as u64).sum::<u64>();
-        // The size of the remainder is unknown, so it is extrapolated.
-        let total = self.read_bytes as f64 * self.total_offsets as f64 / self.read_offsets.max(1) as f64;
-        let (label, done) = (self.label, self.read_bytes);
-        observer.notify(Event::Progress(StepProgress {
-            label,
-            done,
-            total: total as u64,
-            state: String::new(),
-        }));
-    }
-}
-
 impl Tally {
-    /// Creates a tally with the failures of a source.
-    pub fn new(failures: Vec<Failure>, verifies: bool) -> Self {
-        Self { failures, verifies, ..Self::default() }
+    /// Reports differences that do not stop a copy. Those that are no failures for this run are warnings.
+    pub fn differ(&mut self, differences: impl IntoIterator<Item = Difference>, observer: &mut dyn Observer) {
+        let mut losses = Vec::new();
+        let mut harmless = Vec::new();
+        for difference in differences {
+            let (failure, fails, warnings) = match difference {
+                Difference::Loss(failure) => (failure, self.verifies, &mut losses),
+                Difference::Harmless(failure) => (failure, self.is_strict, &mut harmless),
+            };
+            if fails {
+                self.failures.push(Failure { kind: Kind::Condition, ..failure });
+            } else if let Some(hint) = failure.hint {
+                warnings.push(format!("{}; {hint}", failure.message));
+            } else {
+                warnings.push(failure.message);
+            }
+        }
+
+        warn_each(observer, losses);
+        warn_each(observer, harmless);
     }
 
-    /// Reports differences that do not stop a copy: as failures with `--verify`, and otherwise as warnings.
-    pub fn differ(&mut self, differences: impl IntoIterator<Item = Failure>, observer: &mut dyn Observer) {
-        let differences = differences.into_iter();
-        let text = |failure: Failure| {
-            [failure.message].into_iter().chain(failure.hint).collect::<Vec<_>>().join("; ")
-        };
-        match self.verifies {
-            true => {
-                self.failures.extend(differences.map(|failure| Failure { kind: Kind::Condition, ..failure }))
-            }
-            false => warn_each(observer, differences.map(text)),
+    /// Adds a failure, unless one with the same message is known.
+    pub fn add_once(&mut self, failure: Failure) {
+        if self.failures.iter().all(|known| known.message != failure.message) {
+            self.failures.push(failure);
         }
     }
 
@@ -139,12 +127,18 @@ impl Tally {
                 },
             ));
         }
-        let (source, target) = (name.to_owned(), target.to_owned());
-        let partitions = contents.topics.get(name).map_or(0, |topic| topic.offsets.len());
-        self.topics.insert(
-            source.clone(),
-            TopicCopy { source, target, partitions, created, offsets, ..TopicCopy::default() },
-        );
+
+        let described = contents.topics.get(name);
+        let topic = TopicCopy {
+            source: name.to_owned(),
+            target: target.to_owned(),
+            partitions: described.map_or(0, |topic| topic.offsets.len()),
+            created,
+            offsets,
+            deleted_in_source: described.is_some_and(|topic| topic.state != TopicState::Live),
+            ..TopicCopy::default()
+        };
+        self.topics.insert(name.to_owned(), topic);
     }
 
     /// Sets the counts of the topics to the number of offsets that are left to copy.
@@ -164,15 +158,15 @@ impl Tally {
 
     /// Starts to show the progress of reading these offsets.
     pub fn begin_progress(&mut self, label: &'static str, ranges: &Ranges) {
-        let total_offsets = ranges.values().map(length).sum();
-        self.reading = ReadProgress { label, left: ranges.clone(), total_offsets, ..ReadProgress::default() };
+        self.reading = ReadProgress::new(label, ranges);
     }
 
     /// Notes a step of the reader, and returns its records.
     pub fn note(&mut self, step: ReadStep, observer: &mut dyn Observer) -> Option<Piece> {
         match step {
             ReadStep::Records(piece) => {
-                self.reading.advance(&piece, observer);
+                let bytes = piece.batches.iter().map(|batch| batch.bytes.len()).sum();
+                self.reading.advance(&piece.partition, piece.next, bytes, observer);
                 return Some(piece);
             }
             ReadStep::Delayed(reason) => observer.warn(format!("{reason}; trying again")),
@@ -180,7 +174,7 @@ impl Tally {
                 observer
                     .warn(format!("{}, which is usual for Kafka Streams", gap(&partition, &offsets).message));
             }
-            ReadStep::Gap(partition, offsets) => self.failures.push(gap(&partition, &offsets)),
+            ReadStep::Gap(partition, offsets) => self.add_once(gap(&partition, &offsets)),
             ReadStep::Failed(partition, failure) => self.fail(partition, failure),
         }
         None
@@ -196,9 +190,9 @@ impl Tally {
 
     /// Gives up a source partition. A cause that many partitions share is reported once.
     pub fn fail(&mut self, partition: TopicPartition, failure: Failure) {
-        if self.failed.insert(partition) && self.failures.iter().all(|known| known.message != failure.message)
-        {
-            self.failures.push(failure);
+        if self.failed.insert(partition.clone()) {
+            self.affected.add(&failure, (&partition).into());
+            self.add_once(failure);
         }
     }
 
@@ -212,8 +206,7 @@ impl Tally {
         };
         let items = self.topics.values().filter(has_result).cloned().collect();
         let mut failures = self.failures.clone();
-        for failure in
-            failures.iter_mut().filter(|failure| self.verifies && DIFFERENCES.contains(&&*failure.name))
+        for failure in failures.iter_mut().filter(|failure| self.verifies && LOSSES.contains(&&*failure.name))
         {
             failure.kind = Kind::Condition;
         }

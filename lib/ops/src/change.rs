@@ -279,6 +279,8 @@ pub struct RecordCopy {
     pub topics: Vec<CopiedTopic>,
     /// Groups that get offsets, each with true if they replace offsets that the copy has not set.
     pub groups: BTreeMap<String, bool>,
+    /// True if earlier steps adapt existing topics to their sources.
+    pub follows_source: bool,
     /// Current time in milliseconds since 1970.
     pub now_ms: i64,
 }
@@ -294,6 +296,10 @@ pub struct CopiedTopic {
     pub has_other_records: bool,
     /// Timestamp of the oldest record to copy, if it is known.
     pub oldest_ms: Option<i64>,
+    /// Highest timestamp of the records to copy, if they come from an archive.
+    pub newest_ms: Option<i64>,
+    /// Number of tombstones that are added, because compaction has removed them from the source.
+    pub missed_tombstones: usize,
     /// Size of the largest partition, if the records come from an archive.
     pub restored_bytes: Option<i64>,
     /// Effective configs in the source, as far as they are known.

@@ -7,8 +7,9 @@ mod source;
 use std::path::PathBuf;
 
 use kr_client::ProducerOptions;
+use kr_client::safety::Operation;
 use kr_copy::backup::ArchiveCopy;
-use kr_copy::target::{ClusterCopy, TOPIC_PLACEHOLDER, TargetOptions};
+use kr_copy::target::{ClusterCopy, NOT_CONFIRMED, TOPIC_PLACEHOLDER, TargetOptions};
 use kr_copy::{Source, TopicCopy};
 use kr_ops::observer::Observer;
 use kr_ops::topic::partition_set::PartitionSet;
@@ -22,7 +23,7 @@ use crate::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr copy orders payments --from old --to new --verify
+  kr copy orders payments --from old --to new --verify --yes
   kr copy orders --from prod --tail 1000 --no-groups
   kr copy orders --as orders-eu --where 'header(\"region\") == \"eu\"'
   kr copy --regex '.*' --to-archive backup.kra
@@ -106,9 +107,12 @@ pub struct CopyArgs {
     /// Check the archive and list its topics, without a cluster
     #[arg(long, requires = "from_archive", conflicts_with_all = NOT_FOR_LISTS)]
     list: bool,
-    /// Compare records, offsets, configs and schemas of both sides afterwards; with --dry-run, only compare
+    /// Compare both sides afterwards, and exit with 3 if something is lost; with --dry-run, only compare
     #[arg(long)]
     verify: bool,
+    /// Also exit with 3 for differences without a loss, as before a cut-over
+    #[arg(long, requires = "verify")]
+    strict: bool,
     /// Maximum rate of reading per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     rate: Option<Rate>,
@@ -124,7 +128,7 @@ const ONLY_TO_CLUSTERS: [&str; 7] =
     ["to", "from_archive", "name", "replication_factor", "configs", "append", "progress_dir"];
 
 /// Options that have no effect on the list of an archive.
-const NOT_FOR_LISTS: [&str; 17] = [
+const NOT_FOR_LISTS: [&str; 18] = [
     "from",
     "to",
     "to_archive",
@@ -140,6 +144,7 @@ const NOT_FOR_LISTS: [&str; 17] = [
     "tail",
     "condition",
     "verify",
+    "strict",
     "rate",
     "progress_dir",
 ];
@@ -156,6 +161,7 @@ impl Item for TopicCopy {
         ("GROUPS", |row| Cell::number(row.offsets.chunk_by(|a, b| a.group == b.group).count())),
         ("VERIFIED", |row| Cell::maybe(row.verified)),
         ("OUTCOME", |row| match (row.created, row.records) {
+            _ if row.is_listed && row.deleted_in_source => Cell::text("stored, deleted in the source"),
             _ if row.is_listed => Cell::text("stored"),
             (true, _) => Cell::done("created"),
             (false, 0) => Cell::text("nothing new"),
@@ -234,6 +240,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
     })?;
     let client = context.client_to_change().await?;
     let registry = if args.no_schemas { None } else { context.registry()? };
+    let allows = |operations: &[Operation]| can_confirm(args, operations, context);
     let options = TargetOptions {
         name,
         replication_factor: args.replication_factor,
@@ -241,6 +248,8 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         appends: args.append,
         rewrites_keys: args.rewrite_keys,
         only_compares: args.verify && args.change.dry_run,
+        follows_source: allows(&[Operation::TOPIC_ADD_PARTITIONS, Operation::TOPIC_CONFIG]),
+        replaces_offsets: allows(&[]),
         cluster: cluster_identity(&client, &context.environment),
         progress_dir,
         delivery_timeout: context.global.timeout.unwrap_or(ProducerOptions::default().delivery_timeout),
@@ -260,6 +269,12 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         }
     }
     show(args, copy.report(), context)
+}
+
+/// Returns true if changes that need a confirmation can get it. A run without one leaves them out, and copies the rest.
+fn can_confirm(args: &CopyArgs, operations: &[Operation], context: &Context) -> bool {
+    let has_yes = args.change.confirm.yes && !context.config.safety.protects(operations);
+    has_yes || args.change.dry_run || context.io.is_interactive()
 }
 
 async fn to_archive(
@@ -287,14 +302,20 @@ async fn to_archive(
     show(args, report, context)
 }
 
-/// Prints the report. Differences that `--verify` or `--list` has found give exit code 3.
+/// Prints the report. Losses that `--verify` or `--list` has found give exit code 3, and groups that are held back give 6.
 fn show(args: &CopyArgs, report: Report<TopicCopy>, context: &mut Context) -> Result<Exit, CliError> {
-    let exit = context.show(&Report {
-        applied: (!args.list).then_some(!args.change.dry_run),
-        items: report.items,
-        failures: report.failures.clone(),
-    })?;
-    let only_differs =
-        exit != Exit::DONE && report.failures.iter().all(|failure| failure.kind == Kind::Condition);
-    Ok(if only_differs { Exit::CONDITION } else { exit })
+    let report = Report { applied: (!args.list).then_some(!args.change.dry_run), ..report };
+    let exit = context.show(&report)?;
+
+    let others: Vec<&Failure> =
+        report.failures.iter().filter(|failure| failure.name != NOT_CONFIRMED).collect();
+    Ok(if report.failures.is_empty() {
+        exit
+    } else if others.is_empty() {
+        Exit::REFUSED
+    } else if others.iter().all(|failure| failure.kind == Kind::Condition) {
+        Exit::CONDITION
+    } else {
+        exit
+    })
 }

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_copy::archive::{Archive, starts_like_archive};
-use kr_copy::{GroupChoice, SCHEMAS_TOPIC, Selection, Source};
+use kr_copy::{GroupChoice, SCHEMAS_TOPIC, Selection, Source, TopicState};
 use kr_ops::manifest::is_reserved_topic;
+use kr_ops::observer::warn_each;
 use kr_ops::report::hidden_failure;
 use kr_text::list::comma_separated;
 use kr_text::shell::option;
@@ -18,6 +20,9 @@ use kr_text::wildcard;
 use super::CopyArgs;
 use crate::commands::prelude::*;
 use crate::record_options::{filter, window};
+
+/// Time for which a copy waits for open transactions, unless `--timeout` sets another. Kafka Streams commits every 100 ms.
+const TRANSACTION_WAIT: Duration = Duration::from_secs(10);
 
 /// Opens the source. The context then has its cluster, if it is one.
 pub async fn open(args: &CopyArgs, context: &mut Context) -> Result<Source, CliError> {
@@ -77,6 +82,8 @@ fn selection(args: &CopyArgs, context: &Context) -> Result<Selection, CliError> 
         has_schemas: !args.no_schemas,
         codec: args.compression.map(|compression| compression.codec()),
         verifies: args.verify,
+        is_strict: args.strict,
+        transaction_wait: context.global.timeout.unwrap_or(TRANSACTION_WAIT),
         temp_dir: temp_dir(context),
     })
 }
@@ -94,6 +101,7 @@ async fn of_cluster(
     }
     let client = context.client().await?;
     let mut failures = Vec::new();
+    let mut hidden = None;
     let mut topics = args.topics.find_existing(context, false, &mut failures).await?;
     let excluded = excluded(args, &topics.iter().map(|topic| &topic.name).collect::<Vec<_>>(), context);
     topics.retain(|topic| !excluded.contains(&topic.name));
@@ -120,18 +128,18 @@ async fn of_cluster(
         if !names.is_empty() {
             context.warn(&format!("warning: these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
         }
-        let hidden = client.hidden(Listing::Topics).await;
-        failures.extend(
-            hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")),
-        );
-        if topics.is_empty() && failures.is_empty() {
+        hidden = client.hidden(Listing::Topics).await;
+        if topics.is_empty() && failures.is_empty() && hidden.is_none() {
             return Err(no_matches());
         }
     }
     let needs_registry = !args.no_schemas || args.condition.is_some();
     let registry = if needs_registry { context.registry()? } else { None };
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
-    source.failures.splice(0..0, failures);
+    source.fail_topics(failures);
+    source
+        .failures
+        .extend(hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")));
     Ok(source)
 }
 
@@ -160,10 +168,19 @@ async fn of_archive(
                 .hint("--list without a topic shows those that it has")
         });
     let failures: Vec<Failure> = missing.collect();
-    let is_wanted = |name: &str| {
-        !excluded.contains(name)
-            && (args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name)))
+
+    let is_named = |name: &str| patterns.iter().any(|(text, pattern)| pattern.is_literal() && text == name);
+    let is_selected = |name: &str| {
+        let matches = args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name));
+        matches && !excluded.contains(name)
     };
+    let mut left_out = BTreeSet::new();
+    if !args.list {
+        let unnamed = archive.contents.topics.iter().filter(|(name, _)| is_selected(name) && !is_named(name));
+        left_out = report_deleted(unnamed.map(|(name, topic)| (name, topic.state)), context);
+    }
+
+    let is_wanted = |name: &str| is_selected(name) && !left_out.contains(name);
     let mut source = Source::of_archive(archive, &is_wanted, selection).await?;
     let is_empty_list = patterns.is_empty() && !args.topics.is_empty();
     if source.contents.topics.is_empty() && failures.is_empty() && !is_empty_list {
@@ -171,6 +188,35 @@ async fn of_archive(
     }
     source.failures.splice(0..0, failures);
     Ok(source)
+}
+
+/// Warns of the topics of a restore that their source has deleted. Returns those that a later topic has replaced, which are
+/// restored only by their name.
+fn report_deleted<'a>(
+    topics: impl Iterator<Item = (&'a String, TopicState)>,
+    context: &mut Context,
+) -> BTreeSet<String> {
+    let mut replaced = BTreeSet::new();
+    let mut warnings = Vec::new();
+    for (name, state) in topics {
+        match state {
+            TopicState::Live => {}
+            TopicState::Deleted => {
+                let exclude = option("--exclude", name);
+                warnings.push(format!(
+                    "the source has deleted topic \"{name}\" since its backup; {exclude} leaves it out"
+                ));
+            }
+            TopicState::Replaced => {
+                warnings.push(format!(
+                    "left out \"{name}\", which the source has created again; name it to restore it"
+                ));
+                replaced.insert(name.clone());
+            }
+        }
+    }
+    warn_each(context, warnings);
+    replaced
 }
 
 /// Opens an archive. A pipe is first saved to a temporary file, so that it is checked before the target changes.

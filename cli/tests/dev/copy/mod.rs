@@ -1,6 +1,9 @@
 //! Tests of `kr copy` between two dev clusters, `old` and `new`.
 
 mod archives;
+mod following;
+mod groups;
+mod life_cycle;
 mod losses;
 mod machines;
 mod nights;
@@ -129,12 +132,9 @@ fn second_run_copies_what_is_new_and_does_not_rewind_a_group() {
 
     clusters.produce("orders -c old -p 0", 10..12);
     assert_eq!(clusters.values("orders -c new -g billing --commit -n 2"), "5 6");
-    clusters.says(copy, 6, &["--yes"]);
-    clusters.says(
-        &format!("{copy} --yes --verify"),
-        3,
-        &["keeps offset 5 in orders-0", "is at offset 5 instead of 3"],
-    );
+    clusters.says(copy, 0, &["keeps offset 5 in orders-0"]);
+    clusters.says(&format!("{copy} --yes --verify"), 0, &["is at offset 5 instead of 3"]);
+    clusters.says(&format!("{copy} --verify --strict"), 3, &["is at offset 5 instead of 3"]);
     assert_eq!(clusters.values("orders -c new -g billing"), "7 8 9 10 11");
 }
 
@@ -151,7 +151,11 @@ fn target_with_other_records_needs_append() {
     assert_eq!(clusters.item("copy orders --from old --to new --append --verify")["verified"], 8);
     assert_eq!(clusters.values("orders -c new -g billing -n 1"), "5");
     clusters.done("topic create small -c new -p 1");
-    clusters.says("copy orders --from old --to new --as small", 1, &["has 1 partition, and its source 2"]);
+    clusters.says(
+        "copy orders --from old --to new --as small --append --yes",
+        1,
+        &["has 1 partition, and its source 2"],
+    );
 }
 
 #[test]
@@ -202,7 +206,13 @@ fn deleted_and_changed_records_are_reported() {
 fn undo_removes_the_topic_of_a_copy() {
     let clusters = Clusters::with_orders("");
     clusters.done("copy orders --from old --to new");
+    clusters.done("undo apply last -c new --yes");
+    assert_eq!(clusters.done("topic list -c new -o name"), "");
+
+    clusters.done("copy orders --from old --to new");
     let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
+    clusters.produce("orders -c new", 0..1);
+    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["changed since"]);
     clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
     assert_eq!(clusters.done("topic list -c new -o name"), "");
 }
@@ -237,8 +247,11 @@ fn open_transaction_ends_a_copy_and_the_next_run_adds_its_records() {
     clusters.done("dev fault wait 1 --name old");
     producer.kill().unwrap();
     producer.wait().unwrap();
+    // The limit shortens the wait for the transaction.
+    let copy = "copy orders --from old --to new --no-groups --timeout 4s";
+    clusters.says(&format!("{copy} --verify"), 0, &["orders-0 ends with an open transaction"]);
+
     clusters.produce("orders -c old -p 0", 11..12);
-    let copy = "copy orders --from old --to new --no-groups";
     clusters.says(copy, 0, &["orders-0 is copied only up to its open transaction"]);
     clusters.says(&format!("{copy} --verify"), 3, &["hides up to 2 records"]);
     assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9");

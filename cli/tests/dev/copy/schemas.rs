@@ -83,7 +83,7 @@ fn ids_and_a_history_with_a_breaking_change_are_restored() {
     // The subject accepts schemas again, and a later one is a difference.
     clusters.register("users-key -c new", "id:long");
     clusters.says(
-        "copy --from-archive a.kra -c new --verify",
+        "copy --from-archive a.kra -c new --verify --strict",
         3,
         &["\"users-key\" has another latest version"],
     );

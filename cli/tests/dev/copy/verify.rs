@@ -3,30 +3,51 @@
 use super::{CLEANER, COMPACTED, Clusters};
 
 #[test]
-fn changes_of_the_target_are_differences_with_and_without_the_progress() {
+fn changes_of_the_target_are_losses_or_warnings_with_and_without_the_progress() {
     let clusters = Clusters::with_orders("");
     clusters.write("extra", "2\n");
     let cases = [
-        ("produce T extra -p 0", "1 record only in the target", "--append"),
-        ("topic trim T -p 0 --to 1 --yes", "1 record missing", "-p 1"),
+        ("produce T extra -p 0", 3, "1 record only in the target", "--append"),
+        ("topic trim T -p 0 --to 1 --yes", 3, "1 record missing", "-p 1"),
         (
             "topic config set T retention.ms=86400000 --yes",
+            3,
             "retention.ms=86400000 instead of -1",
             "--exclude-config retention.*",
         ),
-        ("topic add-partitions T 3 --yes", "has 3 partitions, and its source 2", "--append"),
-        ("group reset billing -t T:0 --to 4 --yes", "at offset 4 instead of 3", "--no-groups"),
-        ("offset delete billing -t T --yes", "has no offset", "--no-groups"),
-        ("group create other -t T --to earliest --yes", "an offset only in the target", "-g billing"),
+        ("group reset billing -t T:0 --to 4 --yes", 3, "at offset 4 instead of 3", "--no-groups"),
+        ("offset delete billing -t T --yes", 3, "has no offset", "--no-groups"),
+        ("group reset billing -t T:0 --to 2 --yes", 0, "at offset 2 instead of 3", "--no-groups"),
+        ("consume T -g billing --commit -n 1", 0, "at offset 4 instead of 3", "--no-groups"),
+        ("group create other -t T --to earliest --yes", 0, "an offset only in the target", "-g billing"),
+        ("topic add-partitions T 3 --yes", 0, "has 3 partitions, and its source 2", "--append"),
     ];
-    for (index, (change, difference, request)) in cases.into_iter().enumerate() {
+    for (index, (change, code, difference, request)) in cases.into_iter().enumerate() {
         let copy = format!("copy orders --from old --to new --as t{index} --verify");
         clusters.done(&copy);
         clusters.done(&(change.replace('T', &format!("t{index}")) + " -c new"));
-        clusters.says(&format!("{copy} --dry-run"), 3, &[difference]);
+        clusters.says(&format!("{copy} --dry-run"), code, &[difference]);
         clusters.forget();
-        clusters.says(&format!("{copy} --dry-run"), 3, &[difference]);
-        clusters.done(&format!("{copy} --dry-run {request}"));
+        clusters.says(&format!("{copy} --dry-run"), code, &[difference]);
+        clusters.says(&format!("{copy} --dry-run --strict"), 3, &[difference]);
+        clusters.done(&format!("{copy} --dry-run --strict {request}"));
+    }
+}
+
+#[test]
+fn quiet_topic_whose_copies_have_expired_in_the_source_is_no_loss() {
+    let clusters = Clusters::up("--set log.retention.check.interval.ms=3600000");
+    for (topic, age, code) in [("quiet", "-10d", 0), ("trimmed", "-1d", 3)] {
+        let copy = format!("copy {topic} --from old --to new --verify");
+        clusters.done(&format!("topic create {topic} -c old -p 1"));
+        clusters.send(&format!("{topic} -c old -T {age}"), "1\n2\n3");
+        clusters.done(&format!("topic trim {topic} -c old --to offset:1 --yes"));
+        clusters.done(&copy);
+        clusters.forget();
+
+        clusters.done(&format!("topic trim {topic} -c old --to end --yes"));
+        clusters.produce(&format!("{topic} -c old"), 4..5);
+        clusters.says(&copy, code, &["no record in common"]);
     }
 }
 
@@ -40,7 +61,7 @@ fn archive_remembers_a_gap_unless_streams_has_purged_the_records() {
         clusters.done(&format!("{backup} --until 3"));
         clusters.done(&format!("topic trim {topic} -c old --to 6 --yes"));
         clusters.says(&format!("{backup} --verify"), code, &["offsets 3 to 5"]);
-        clusters.done(&backup);
+        clusters.done(&format!("{backup} --verify"));
         let restore = clusters.kr(&format!("copy --from-archive {topic}.kra -c new --verify -o json"));
         assert_eq!(
             (restore.status.code(), super::text(&restore.stdout).contains("offsets 3 to 5")),
@@ -50,7 +71,7 @@ fn archive_remembers_a_gap_unless_streams_has_purged_the_records() {
 }
 
 #[test]
-fn key_whose_tombstone_was_never_copied_is_a_difference_until_it_is_written_again() {
+fn missed_tombstone_is_found_and_written() {
     let clusters = Clusters::up(CLEANER);
     clusters.done(&format!("topic create users -c old {COMPACTED} -C delete.retention.ms=1"));
     clusters.send("users -c old -K :", "gone:1\nkept:1");
@@ -59,14 +80,19 @@ fn key_whose_tombstone_was_never_copied_is_a_difference_until_it_is_written_agai
         "copy users -c old --to-archive a.kra",
         "copy --from-archive a.kra -c new --as restored",
     ];
-    let verify = |code, texts: &[&str]| {
-        lines.iter().for_each(|line| clusters.says(&format!("{line} --verify"), code, texts))
-    };
-    verify(0, &[]);
+    lines.iter().for_each(|line| clusters.says(line, 0, &[]));
+
     clusters.erase("gone");
-    clusters.says(lines[0], 0, &["may have lost tombstones"]);
-    lines[1..].iter().for_each(|line| clusters.says(line, 0, &["1 deleted key"]));
-    verify(3, &["1 deleted key with a value in the target"]);
-    clusters.send("users -c old -K :", "gone:2");
-    verify(0, &[]);
+    for line in &lines[..2] {
+        clusters.says(
+            &format!("{line} --verify --dry-run"),
+            3,
+            &["1 deleted key with a value in the target"],
+        );
+        clusters.says(line, 0, &["users gets 1 tombstone"]);
+    }
+    lines.iter().for_each(|line| clusters.says(&format!("{line} --verify --strict"), 0, &[]));
+    for topic in ["users", "restored"] {
+        assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "kept filler");
+    }
 }

@@ -8,6 +8,7 @@ use bytes::{Buf, BufMut, Bytes};
 use kr_wire::batch::Batch;
 use serde::{Deserialize, Serialize};
 
+use crate::affected::AffectedParts;
 use crate::batch::{CopyBatch, Piece, Run, can_be_produced, count_of, end_of};
 use crate::contents::{Contents, partition_of};
 use crate::schemas::StoredSchema;
@@ -40,6 +41,9 @@ pub(crate) enum Frame {
 pub(crate) struct EndMark {
     /// Descriptions of what the run could not copy.
     pub failures: Vec<String>,
+    /// Parts of the source that these failures concern.
+    #[serde(default, skip_serializing_if = "AffectedParts::is_empty")]
+    pub affected: AffectedParts,
     /// Differences that `--verify` has found in the records, by partition. They replace the earlier ones.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub differences: BTreeMap<String, Vec<String>>,

@@ -5,6 +5,7 @@
 
 mod frame;
 mod read;
+mod replaced;
 mod runs;
 #[cfg(test)]
 mod tests;

@@ -12,6 +12,7 @@ use kr_ops::observer::{Event, Observer, StepProgress};
 use kr_wire::batch::Batch;
 
 use super::frame::{Frame, FrameError, FrameReader, START_BYTES, starts_like_archive};
+use super::replaced::{Renaming, current_name};
 use super::runs::History;
 use crate::batch::Piece;
 use crate::contents::Contents;
@@ -34,6 +35,7 @@ pub struct Archive {
     pub(crate) size: u64,
     /// Start and end of each damaged part.
     pub(super) holes: BTreeMap<u64, u64>,
+    pub(super) renamings: Vec<Renaming>,
     pub(super) file: File,
     /// Name of the file in messages.
     pub(crate) name: String,
@@ -44,6 +46,7 @@ pub(crate) struct RecordFrames {
     frames: FrameReader<BufReader<File>>,
     length: u64,
     holes: BTreeMap<u64, u64>,
+    renamings: Vec<Renaming>,
     name: String,
 }
 
@@ -100,6 +103,7 @@ impl Archive {
             length: 0,
             size,
             holes,
+            renamings: Vec::new(),
             file,
             name,
         }
@@ -151,6 +155,7 @@ impl Archive {
             frames: FrameReader::new(BufReader::new(file)),
             length: self.length,
             holes: self.holes.clone(),
+            renamings: self.renamings.clone(),
             name: self.name.clone(),
         })
     }
@@ -221,7 +226,10 @@ impl RecordFrames {
                 return Ok(None);
             }
             match self.frames.next().map_err(|error| unreadable(&self.name, self.frames.position, error))? {
-                Some(Frame::Records(piece)) => return Ok(Some(piece)),
+                Some(Frame::Records(piece)) => {
+                    let partition = current_name(&self.renamings, piece.partition, self.frames.position);
+                    return Ok(Some(Piece { partition, ..piece }));
+                }
                 Some(_) => {}
                 None => return Ok(None),
             }

@@ -12,8 +12,9 @@ use kr_wire::batch::Batch;
 
 use super::frame::{EndMark, Frame};
 use super::read::{Archive, SALVAGE_HINT};
-use crate::batch::Piece;
-use crate::contents::{Contents, partition_of};
+use crate::affected::Affected;
+use crate::batch::{CopyBatch, Piece};
+use crate::contents::{Contents, Ranges, TopicState, partition_of};
 use crate::losses::{gap, is_purged, parse_gap};
 use crate::schemas::StoredSchema;
 
@@ -27,12 +28,28 @@ pub(crate) struct StoredRecords {
     pub bytes: usize,
     /// Oldest timestamp at the start of a batch.
     pub oldest_ms: Option<i64>,
+    /// Highest timestamp.
+    pub newest_ms: Option<i64>,
 }
 
 impl StoredRecords {
+    fn of(batch: &CopyBatch) -> Self {
+        let header = Batch::parse(&batch.bytes).ok().map(|batch| batch.header);
+        Self {
+            records: batch.count(),
+            bytes: batch.bytes.len(),
+            oldest_ms: header.map(|header| header.base_timestamp).filter(|ms| *ms >= 0),
+            newest_ms: header.map(|header| header.max_timestamp).filter(|ms| *ms >= 0),
+        }
+    }
+
     fn and(self, other: Self) -> Self {
-        let oldest_ms = self.oldest_ms.into_iter().chain(other.oldest_ms).min();
-        Self { records: self.records + other.records, bytes: self.bytes + other.bytes, oldest_ms }
+        Self {
+            records: self.records + other.records,
+            bytes: self.bytes + other.bytes,
+            oldest_ms: self.oldest_ms.into_iter().chain(other.oldest_ms).min(),
+            newest_ms: self.newest_ms.max(other.newest_ms),
+        }
     }
 }
 
@@ -49,13 +66,21 @@ pub(crate) struct History {
     pub planned_ends: BTreeMap<TopicPartition, i64>,
     /// Failures of the last run, and the differences that the last comparison of each partition has found.
     pub end: EndMark,
-    /// End of each gap by its start.
-    gaps: BTreeMap<(TopicPartition, i64), i64>,
+    /// End of each gap by its partition and its start.
+    pub(super) gaps: BTreeMap<TopicPartition, BTreeMap<i64, i64>>,
+    /// Gaps since the last end mark. The run that has met them was killed before it could report them.
+    pub unreported_gaps: Vec<(TopicPartition, Range<i64>)>,
     /// Offsets and records of each frame.
-    pieces: BTreeMap<TopicPartition, Vec<(Range<i64>, StoredRecords)>>,
+    pub(super) pieces: BTreeMap<TopicPartition, Vec<(Range<i64>, StoredRecords)>>,
     /// Subjects of the topics of the current run, and the indexes of the schemas that it has written.
     subjects: BTreeSet<String>,
     schemas: BTreeSet<usize>,
+}
+
+impl History {
+    fn add_gap(&mut self, partition: TopicPartition, offsets: &Range<i64>) {
+        self.gaps.entry(partition).or_default().insert(offsets.start, offsets.end);
+    }
 }
 
 impl Archive {
@@ -64,10 +89,11 @@ impl Archive {
         let history = &mut self.history;
         match frame {
             Frame::Contents(contents) if contents.topics.is_empty() => {
-                let gaps = contents.gaps.iter();
-                history.gaps.extend(
-                    gaps.map(|(topic, index, gap)| ((partition_of(topic, *index), gap.start), gap.end)),
-                );
+                for (topic, index, offsets) in contents.gaps {
+                    let partition = partition_of(&topic, index);
+                    history.add_gap(partition.clone(), &offsets);
+                    history.unreported_gaps.push((partition, offsets));
+                }
             }
             Frame::Contents(contents) => {
                 for topic in contents.topics.values() {
@@ -78,6 +104,9 @@ impl Archive {
                         return Err("a topic has invalid or too many partitions");
                     }
                 }
+
+                self.rename_replaced_topics(&contents);
+                let history = &mut self.history;
                 history.runs += 1;
                 history.topics = contents.topics.keys().cloned().collect();
                 history
@@ -104,19 +133,30 @@ impl Archive {
                 }
             }
             Frame::Records(piece) => self.add_records(piece)?,
-            Frame::End(EndMark { mut failures, differences }) => {
-                let gaps = failures.iter().filter_map(|failure| parse_gap(failure));
-                history.gaps.extend(gaps.map(|(partition, gap)| ((partition, gap.start), gap.end)));
-                failures.retain(|failure| parse_gap(failure).is_none());
-                history.end.differences.extend(differences);
-                history.completed_ms.extend(
-                    history.topics.drain(..).filter_map(|name| Some((name, self.contents.started_ms?))),
-                );
-                (history.end.failures, history.complete_length) = (failures, end);
-                self.retire_deleted_schemas();
-            }
+            Frame::End(mark) => self.end_run(mark, end),
         }
         Ok(())
+    }
+
+    /// Adds an end mark that ends at a position.
+    fn end_run(&mut self, EndMark { failures, affected, differences }: EndMark, end: u64) {
+        let history = &mut self.history;
+        history.complete_length = end;
+        history.unreported_gaps.clear();
+        history.end.affected = affected;
+        history.end.differences.extend(differences);
+
+        history.end.failures.clear();
+        for failure in failures {
+            match parse_gap(&failure) {
+                Some((partition, offsets)) => history.add_gap(partition, &offsets),
+                None => history.end.failures.push(failure),
+            }
+        }
+
+        let started_ms = self.contents.started_ms;
+        history.completed_ms.extend(history.topics.drain(..).filter_map(|name| Some((name, started_ms?))));
+        self.retire_deleted_schemas();
     }
 
     fn add_records(&mut self, Piece { partition, batches, next }: Piece) -> Result<(), &'static str> {
@@ -124,14 +164,7 @@ impl Archive {
         if batches.first().map_or(next, |batch| batch.runs[0].0) < range.end {
             return Err("records are repeated");
         }
-        let stored = batches.iter().map(|batch| StoredRecords {
-            records: batch.count(),
-            bytes: batch.bytes.len(),
-            oldest_ms: Batch::parse(&batch.bytes)
-                .ok()
-                .map(|batch| batch.header.base_timestamp)
-                .filter(|ms| *ms >= 0),
-        });
+        let stored = batches.iter().map(StoredRecords::of);
         let offsets = std::mem::replace(&mut range.end, next)..next;
         self.history
             .pieces
@@ -163,7 +196,9 @@ impl Archive {
     /// Adds the description of a later run. Its offsets count only once their records follow.
     fn add_run(
         &mut self,
-        Contents { cluster_id, selection, topics, groups, has_all_groups, started_ms, .. }: Contents,
+        Contents {
+            cluster_id, selection, topics, groups, has_all_groups, started_ms, deleted_topics, ..
+        }: Contents,
     ) {
         (self.contents.has_all_groups, self.contents.started_ms) = (has_all_groups, started_ms);
         (self.contents.cluster_id, self.contents.selection) = (cluster_id, selection);
@@ -195,6 +230,11 @@ impl Archive {
                     topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
             }
             self.contents.topics.insert(name, topic);
+        }
+        for name in deleted_topics {
+            if let Some(topic) = self.contents.topics.get_mut(&name) {
+                topic.state = TopicState::Deleted;
+            }
         }
         self.contents.drop_other_offsets();
     }
@@ -229,23 +269,27 @@ impl Archive {
     }
 
     /// Describes the gaps in these offsets.
-    pub(crate) fn gaps(&self, ranges: &BTreeMap<TopicPartition, Range<i64>>) -> Vec<Failure> {
-        let gaps = self.history.gaps.iter().map(|((partition, start), end)| (partition, *start..*end));
-        gaps.filter(|(partition, gap)| {
-            !is_purged(partition) && ranges.get(partition).is_some_and(|range| overlap(range, gap))
-        })
-        .map(|(partition, offsets)| {
-            gap(partition, &offsets).hint("the archive keeps this gap; a new archive starts without it")
-        })
-        .collect()
+    pub(crate) fn gaps(&self, ranges: &Ranges) -> Vec<Failure> {
+        let mut found = Vec::new();
+        for (partition, gaps) in self.history.gaps.iter().filter(|(partition, _)| !is_purged(partition)) {
+            let Some(range) = ranges.get(partition) else { continue };
+            let gaps = gaps.iter().map(|(start, end)| *start..*end).filter(|offsets| overlap(range, offsets));
+            let hint = "the archive keeps this gap; a new archive starts without it";
+            found.extend(gaps.map(|offsets| gap(partition, &offsets).hint(hint)));
+        }
+        found
     }
 
-    /// Describes what the runs could not copy of the selected contents.
-    pub(crate) fn shortcomings(&self, selected: &Contents) -> Vec<Failure> {
-        let (ranges, EndMark { failures, differences }) = (selected.ranges(), &self.history.end);
-        let has_all = selected.topics.len() == self.contents.topics.len();
-        let failures =
-            failures.iter().filter(|text| has_all || selected.topics.keys().any(|name| text.contains(name)));
+    /// Describes what the runs could not copy of the selected contents. `is_selected` tests the subject of a failure.
+    pub(crate) fn losses(
+        &self,
+        selected: &Contents,
+        is_selected: impl Fn(&Affected) -> bool,
+    ) -> Vec<Failure> {
+        let EndMark { failures, affected, differences } = &self.history.end;
+        let ranges = selected.ranges();
+
+        let failures = failures.iter().filter(|message| affected.may_concern(message, &is_selected));
         let differences =
             ranges.keys().filter_map(|partition| differences.get(&partition.to_string())).flatten();
         let incomplete = |text: &String| {

@@ -101,7 +101,7 @@ async fn gap_in_the_words_of_release_0_4_outlasts_later_runs() {
     let mut frames = run(0..6, &[(&[Run(0, 2), Run(4, 2)], 6)]);
     frames.push(Frame::End(EndMark { failures: failures.clone(), ..EndMark::default() }));
     let archive = open(&encoded(frames.into_iter().chain(run(4..6, &[])))).await.unwrap();
-    assert_eq!(archive.shortcomings(&archive.contents)[0].message, failures[0]);
+    assert_eq!(archive.losses(&archive.contents, |_| true)[0].message, failures[0]);
     assert!(archive.gaps(&[(partition_of("t", 0), 4..6)].into()).is_empty());
 }
 

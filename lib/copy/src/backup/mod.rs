@@ -1,16 +1,20 @@
 //! Copies a cluster's topics into an archive. An existing file is continued after its last complete frame.
 
+mod earlier;
 mod verify;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use kr_client::admin::TopicPartition;
 use kr_client::private_file::{ExistingFile, open_private};
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Event, Observer, warn_each};
-use kr_ops::report::{Failure, Report};
+use kr_ops::report::Report;
 
+use crate::affected::Affected;
 use crate::archive::{Archive, EndMark, Frame, FrameWriter};
 use crate::contents::{Contents, Ranges};
 use crate::convert::Purpose;
@@ -27,6 +31,8 @@ pub struct ArchiveCopy {
     /// Archive of earlier runs, whose file is locked.
     earlier: Option<Archive>,
     ranges: Ranges,
+    /// Partitions in which the earlier runs have values of keys that the source has deleted.
+    with_deleted_keys: BTreeSet<TopicPartition>,
     tally: Tally,
     /// File that this run has written. A new one stays locked through it.
     written: Option<File>,
@@ -39,55 +45,50 @@ impl ArchiveCopy {
         path: Option<&Path>,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
-        let earlier =
-            match path.filter(|path| path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0)) {
-                Some(path) => Some(open_earlier(path, &source, observer).await?),
-                None => None,
-            };
-        let mut tally = source.start_tally(observer);
-        let stored = earlier.as_ref().map(|archive| &archive.contents);
-        source.contents.topics.retain(|name, topic| {
-            let is_same =
-                stored.and_then(|stored| stored.topics.get(name)).is_none_or(|old| old.id == topic.id);
-            let message =
-                format!("the archive has an earlier topic \"{name}\", which was deleted and created again");
-            tally.failures.extend(
-                (!is_same).then(|| Failure::new("OTHER_TOPIC", name, message).hint("use a new file")),
-            );
-            is_same
-        });
+        let has_content = |path: &&Path| path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+        let mut earlier = match path.filter(has_content) {
+            Some(path) => Some(earlier::open(path, &source, observer).await?),
+            None => None,
+        };
+
+        let tally = source.start_tally(observer);
         source.contents.drop_other_offsets();
-        let mut ranges = source.contents.ranges();
-        for (partition, copied) in stored.map(|stored| stored.ranges()).unwrap_or_default() {
-            let Some(range) = ranges.get_mut(&partition) else { continue };
-            range.start = source.continue_at(range, copied.end);
-            let epoch = stored.and_then(|stored| stored.leader_epoch(&partition));
-            if let Err(failure) = source.check_kept(&partition, copied.end, epoch).await {
-                // The archive keeps the earlier epoch, so that the next run finds the loss too.
-                if let Some(topic) = source.contents.topics.get_mut(&*partition.topic) {
-                    topic.leader_epochs.remove(&partition.partition.0);
-                }
-                range.end = range.start;
-                tally.fail(partition, failure);
-            }
-        }
         if let Some(mut schemas) = source.schemas.take() {
             for name in source.contents.topics.keys() {
                 schemas.load_topic(name).await?;
             }
             source.converter.schemas = Some(SchemaCopy::new(schemas, None));
         }
-        for (name, topic) in &source.contents.topics {
-            tally.add_topic(
-                &source.contents,
-                name,
-                name,
-                stored.is_none_or(|stored| !stored.topics.contains_key(name)),
-            );
-            tally.failures.extend(topic.missing_configs(name));
+
+        let mut copy = Self {
+            ranges: source.contents.ranges(),
+            source,
+            path: path.map(Path::to_owned),
+            earlier: None,
+            with_deleted_keys: BTreeSet::new(),
+            tally,
+            written: None,
+        };
+        if let Some(earlier) = &mut earlier {
+            copy.continue_after(earlier, observer).await?;
         }
-        tally.estimate(&ranges);
-        Ok(Self { source, path: path.map(Path::to_owned), earlier, ranges, tally, written: None })
+        copy.earlier = earlier;
+        copy.count_topics();
+        Ok(copy)
+    }
+
+    fn count_topics(&mut self) {
+        let contents = &self.source.contents;
+        for (name, topic) in &contents.topics {
+            let is_stored =
+                self.earlier.as_ref().is_some_and(|earlier| earlier.contents.topics.contains_key(name));
+            self.tally.add_topic(contents, name, name, !is_stored);
+            if let Some(failure) = topic.missing_configs(name) {
+                self.tally.affected.add(&failure, Affected::Topic(name.clone()));
+                self.tally.failures.push(failure);
+            }
+        }
+        self.tally.estimate(&self.ranges);
     }
 
     /// Returns the planned or copied topics, with all failures so far.
@@ -120,7 +121,7 @@ impl ArchiveCopy {
         let written = written.await;
         written
             .map_err(|error| OpsError::failed(format!("cannot write {}", path.display())).caused_by(error))?;
-        self.find_lost_tombstones(observer).await
+        self.update_differences(observer).await
     }
 
     async fn write(&mut self, output: &mut dyn Write, observer: &mut dyn Observer) -> io::Result<()> {
@@ -160,37 +161,19 @@ impl ArchiveCopy {
         if !self.tally.verifies {
             self.source.report_stray_ids(false, &mut self.tally, observer).await;
         }
-        let failures = self.tally.failures.iter().filter(|failure| failure.kind != Kind::Condition);
-        let failures = failures.map(|failure| failure.message.clone()).collect();
-        frames.write(&Frame::End(EndMark { failures, ..EndMark::default() }))?;
+        frames.write(&Frame::End(self.end_mark()))?;
         frames.output.flush()
     }
-}
 
-/// Locks and checks an archive that this copy continues.
-async fn open_earlier(
-    path: &Path,
-    source: &Source,
-    observer: &mut dyn Observer,
-) -> Result<Archive, OpsError> {
-    let name = path.display().to_string();
-    let file =
-        File::open(path).map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
-    let refused = |why: &str| OpsError::new(Kind::Refused, format!("did not add to {name}: {why}"));
-    file.try_lock().map_err(|_| refused("another process is writing it"))?;
-    let archive =
-        Archive::new(file, &name).scan(u64::MAX, observer).await.map_err(|error| match error.kind {
-            Kind::Usage => refused(&error.message).hint("use a new file"),
-            _ => error,
-        })?;
-    let (stored, wanted) = (&archive.contents, &source.contents);
-    let difference = match stored.topics.is_empty() {
-        false if stored.cluster_id != wanted.cluster_id => "it has the topics of another cluster".to_owned(),
-        false if stored.selection != wanted.selection => match stored.selection.as_str() {
-            "" => "it was written without --offset, --tail and --where".to_owned(),
-            options => format!("it was written with {options}"),
-        },
-        _ => return Ok(archive),
-    };
-    Err(refused(&difference).hint("use a new file"))
+    /// Returns the end of this run. A topic that the source has deleted is complete, although the run could not find it.
+    fn end_mark(&self) -> EndMark {
+        let deleted = &self.source.contents.deleted_topics;
+        let still_exists = |part: &Affected| !matches!(part, Affected::Topic(name) if deleted.contains(name));
+
+        let affected = self.tally.affected.clone();
+        let failures = self.tally.failures.iter().filter(|failure| failure.kind != Kind::Condition);
+        let messages = failures.map(|failure| failure.message.clone());
+        let failures = messages.filter(|message| affected.may_concern(message, still_exists)).collect();
+        EndMark { failures, affected, ..EndMark::default() }
+    }
 }

@@ -4,56 +4,91 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 
+use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
 
 use super::ArchiveCopy;
 use crate::archive::{Archive, EndMark, Frame, FrameWriter};
-use crate::compare::{Comparison, DigestStore, Rules, Sides, read_source};
+use crate::compare::{Comparison, DigestLists, DigestStore, PartitionDigests, Rules, read_source};
 use crate::contents::{Contents, Ranges, partition_of};
 use crate::convert::Converter;
-use crate::losses::difference;
+use crate::losses::{Difference, difference};
 use crate::reader::{Input, Reader};
+use crate::source::Source;
+use crate::tally::Tally;
+
+/// Compares offsets of a source with the records that an archive has of these partitions.
+pub(super) async fn compare_records(
+    source: &mut Source,
+    archive: &Archive,
+    wanted: Ranges,
+    tally: &mut Tally,
+    observer: &mut dyn Observer,
+) -> Result<BTreeMap<TopicPartition, Comparison>, OpsError> {
+    let mut stored = archive.contents.ranges();
+    stored.retain(|partition, _| wanted.contains_key(partition));
+
+    let mut store = DigestStore::new(&source.selection.temp_dir);
+    let sources = source.read_to_verify(wanted, &mut store, tally, observer).await?;
+    let mut converter = Converter::default();
+    let reader = Reader::new(Input::Archive(archive.records()?), stored, &mut converter, None);
+    let mut targets = read_source(reader, &DigestLists::new(), &mut store, tally, observer).await?;
+
+    let mut comparisons = BTreeMap::new();
+    for (partition, list) in sources {
+        // An archive keeps the offsets of the source.
+        let rules = Rules { source_start_in_target: Some(list.start), ..source.rules(&partition) };
+        let target = targets.remove(&partition).unwrap_or_default();
+        let digests = PartitionDigests { store: &store, source: &list, target: &target };
+        comparisons.insert(partition, Comparison::of(digests, &rules)?);
+    }
+    Ok(comparisons)
+}
 
 impl ArchiveCopy {
     /// Reads the archive again, and compares it with the source.
     pub async fn verify(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let Some(archive) = self.reopen(observer).await? else { return Ok(()) };
-        let (mut wanted, mut stored) = (self.source.contents.ranges(), archive.contents.ranges());
+        let mut wanted = self.source.contents.ranges();
         wanted.retain(|partition, _| !self.tally.failed.contains(partition));
+
+        // A gap fails the run that meets it, and every restore. Later runs can do nothing about it.
+        let mut stored = archive.contents.ranges();
         stored.retain(|partition, _| wanted.contains_key(partition));
-        let mut gaps = archive.gaps(&stored);
-        gaps.retain(|gap| self.tally.failures.iter().all(|known| known.message != gap.message));
-        self.tally.failures.extend(gaps.into_iter().chain(archive.damage()));
-        self.compare_records(&archive, &wanted, observer).await?;
-        self.tally.failures.extend(self.outdated_parts(&archive, &wanted));
+        let mut earlier_gaps = archive.gaps(&stored);
+        earlier_gaps.retain(|gap| self.tally.failures.iter().all(|known| known.message != gap.message));
+        self.tally.differ(earlier_gaps.into_iter().map(Difference::Harmless), observer);
+        self.tally.failures.extend(archive.damage());
+
+        self.report_records(&archive, wanted.clone(), observer).await?;
+        let mut outdated = self.outdated_topics(&archive.contents);
+        outdated.extend(self.outdated_groups(&archive.contents, &wanted));
+        outdated.extend(self.missing_schemas(&archive));
+        self.tally.differ(outdated, observer);
         self.source.report_stray_ids(false, &mut self.tally, observer).await;
         Ok(())
     }
 
-    /// Compares the compacted partitions whose tombstones may have expired since their last run, also without `--verify`,
-    /// and those with a difference that may have ended.
-    pub(super) async fn find_lost_tombstones(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let Some(Archive { contents, history, .. }) = self.earlier.as_ref().filter(|_| !self.tally.verifies)
-        else {
+    /// Compares the partitions whose stored differences this run may have changed, also without `--verify`.
+    pub(super) async fn update_differences(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let Some(earlier) = &self.earlier else { return Ok(()) };
+        if self.tally.verifies {
             return Ok(());
-        };
+        }
+
         let mut wanted = self.source.contents.ranges();
         wanted.retain(|partition, _| {
-            let name = &*partition.topic;
-            let is_late = self.source.contents.topics[name]
-                .may_lack_tombstones(history.completed_ms.get(name).copied());
+            let stored = earlier.history.end.differences.get(&partition.to_string());
             let differs =
-                history.end.differences.get(&partition.to_string()).is_some_and(|found| !found.is_empty());
-            (is_late || differs)
-                && contents.topics.contains_key(name)
-                && !self.tally.failed.contains(partition)
+                stored.is_some_and(|found| !found.is_empty()) || self.with_deleted_keys.contains(partition);
+            differs && !self.tally.failed.contains(partition)
         });
         if !wanted.is_empty()
             && let Some(archive) = self.reopen(observer).await?
         {
-            self.compare_records(&archive, &wanted, observer).await?;
+            self.report_records(&archive, wanted, observer).await?;
         }
         Ok(())
     }
@@ -63,83 +98,110 @@ impl ArchiveCopy {
         let name = path.display().to_string();
         let file = File::open(path)
             .map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
-        Archive::open(file, &name, observer).await.map(Some)
+        let mut archive = Archive::open(file, &name, observer).await?;
+
+        // After a dry run, the file still has the earlier topics under their names.
+        archive.rename_replaced_topics(&self.source.contents);
+        Ok(Some(archive))
     }
 
-    async fn compare_records(
+    /// Compares records, and reports and stores their differences.
+    async fn report_records(
         &mut self,
         archive: &Archive,
-        wanted: &Ranges,
+        wanted: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let mut stored = archive.contents.ranges();
-        stored.retain(|partition, _| wanted.contains_key(partition));
-        let mut store = DigestStore::new(&self.source.selection.temp_dir);
-        let sources =
-            self.source.read_to_verify(wanted.clone(), &mut store, &mut self.tally, observer).await?;
-        let mut converter = Converter::default();
-        let reader = Reader::new(Input::Archive(archive.records()?), stored, &mut converter, None);
-        let mut targets = read_source(reader, &Sides::new(), &mut store, &mut self.tally, observer).await?;
-        let mut differences = BTreeMap::new();
-        for (partition, source) in &sources {
-            let rules = Rules { expired_before: Some(source.start), ..self.source.rules(partition) };
-            let comparison =
-                Comparison::of(&store, [source, &targets.remove(partition).unwrap_or_default()], &rules)?;
-            let failures = comparison.failures(partition);
-            differences.insert(
-                partition.to_string(),
-                failures.iter().map(|failure| failure.message.clone()).collect::<Vec<_>>(),
-            );
+        let known = &archive.history.end;
+        let mut changed = BTreeMap::new();
+        for (partition, comparison) in
+            compare_records(&mut self.source, archive, wanted, &mut self.tally, observer).await?
+        {
             if self.tally.verifies {
-                self.tally.count_verified(partition, comparison.equal);
+                self.tally.count_verified(&partition, comparison.pairing.equal);
             }
-            self.tally.differ(failures, observer);
+
+            let failures = comparison.failures(&partition);
+            let messages: Vec<String> = failures.iter().map(|failure| failure.message.clone()).collect();
+            if messages != known.differences.get(&partition.to_string()).map_or(&[][..], Vec::as_slice) {
+                changed.insert(partition.to_string(), messages);
+            }
+            self.tally.differ(failures.into_iter().map(Difference::Loss), observer);
         }
-        let (known, name) = (&archive.history.end, &archive.name);
-        differences.retain(|partition, found| {
-            known.differences.get(partition).map_or(!found.is_empty(), |known| known != found)
-        });
-        let Some(file) = self.written.as_ref().filter(|_| !differences.is_empty()) else { return Ok(()) };
-        let mark = Frame::End(EndMark { differences, failures: known.failures.clone() });
-        let written =
-            FrameWriter { output: file, position: archive.size }.write(&mark).and_then(|()| file.sync_all());
-        written.map_err(|error| OpsError::failed(format!("cannot write {name}")).caused_by(error))
+
+        let Some(file) = &self.written else { return Ok(()) };
+        if changed.is_empty() {
+            return Ok(());
+        }
+        let mark = EndMark {
+            differences: changed,
+            failures: known.failures.clone(),
+            affected: known.affected.clone(),
+        };
+        let written = FrameWriter { output: file, position: archive.size }.write(&Frame::End(mark));
+        written
+            .and_then(|()| file.sync_all())
+            .map_err(|error| OpsError::failed(format!("cannot write {}", archive.name)).caused_by(error))
     }
 
-    /// Compares topics, groups and schemas.
-    fn outdated_parts(&self, archive: &Archive, wanted: &Ranges) -> Vec<Failure> {
-        let (source, stored) = (&self.source.contents, &archive.contents);
-        let mut parts = BTreeSet::new();
-        for (name, topic) in &source.topics {
+    fn outdated_topics(&self, stored: &Contents) -> Vec<Difference> {
+        let mut found = Vec::new();
+        for (name, topic) in &self.source.contents.topics {
             let mut old = stored.topics.get(name).cloned().unwrap_or_default();
-            old.configs
-                .iter_mut()
-                .for_each(|configs| configs.retain(|key, _| !self.source.selection.excludes_config(key)));
-            if (old.partitions, &old.configs) != (topic.partitions, &topic.configs) {
-                parts.insert(("partitions or configs of topic", name));
+            if let Some(configs) = &mut old.configs {
+                configs.retain(|key, _| !self.source.selection.excludes_config(key));
+            }
+            if old.partitions != topic.partitions || old.configs != topic.configs {
+                found.push(Difference::Harmless(lacks("partitions or configs of topic", name)));
             }
         }
-        let offsets = |contents: &Contents, id: &String| -> BTreeSet<_> {
+        found
+    }
+
+    /// Compares the committed offsets in these partitions. An offset that is absent or too high would skip records.
+    fn outdated_groups(&self, stored: &Contents, wanted: &Ranges) -> Vec<Difference> {
+        let source = &self.source.contents;
+        let offsets = |contents: &Contents, id: &String| -> BTreeMap<TopicPartition, (i64, String)> {
             let offsets = contents.groups.get(id).into_iter().flat_map(|group| &group.offsets);
             let offsets =
-                offsets.map(|at| (partition_of(&at.topic, at.partition), at.offset, at.metadata.clone()));
-            offsets.filter(|(partition, ..)| wanted.contains_key(partition)).collect()
+                offsets.map(|at| (partition_of(&at.topic, at.partition), (at.offset, at.metadata.clone())));
+            offsets.filter(|(partition, _)| wanted.contains_key(partition)).collect()
         };
-        let groups = source.groups.keys().chain(stored.groups.keys().filter(|_| source.has_all_groups));
-        parts.extend(
-            groups.filter(|id| offsets(source, id) != offsets(stored, id)).map(|id| ("offsets of group", id)),
-        );
-        let schemas = self.source.converter.schemas.iter().flat_map(|schemas| &schemas.source.stored);
-        let missing = schemas.filter(|schema| {
+
+        let mut ids: BTreeSet<&String> = source.groups.keys().collect();
+        if source.has_all_groups {
+            ids.extend(stored.groups.keys());
+        }
+
+        let mut found = Vec::new();
+        for id in ids {
+            let current = offsets(source, id);
+            let old = offsets(stored, id);
+            let skips = current.iter().any(|(partition, (offset, _))| {
+                old.get(partition).is_none_or(|(old_offset, _)| old_offset > offset)
+            });
+            if skips {
+                found.push(Difference::Loss(lacks("offsets of group", id)));
+            } else if current != old {
+                found.push(Difference::Harmless(lacks("offsets of group", id)));
+            }
+        }
+        found
+    }
+
+    fn missing_schemas(&self, archive: &Archive) -> Vec<Difference> {
+        let needed = self.source.converter.schemas.iter().flat_map(|schemas| &schemas.source.stored);
+        let missing = needed.filter(|schema| {
             !archive
                 .schemas
                 .iter()
                 .any(|known| known.id == schema.id && known.schema.text == schema.schema.text)
         });
-        parts.extend(missing.map(|schema| ("schemas of subject", &schema.subject)));
-        parts
-            .into_iter()
-            .map(|(part, name)| difference(name, format!("the archive lacks the current {part} \"{name}\"")))
-            .collect()
+        let subjects: BTreeSet<&String> = missing.map(|schema| &schema.subject).collect();
+        subjects.into_iter().map(|subject| Difference::Loss(lacks("schemas of subject", subject))).collect()
     }
+}
+
+fn lacks(part: &str, name: &str) -> Failure {
+    difference(name, format!("the archive lacks the current {part} \"{name}\""))
 }

@@ -11,7 +11,11 @@ use kr_ops::error::OpsError;
 use tempfile::SpooledTempFile;
 use twox_hash::XxHash3_64;
 
-const DIGEST_BYTES: usize = 33;
+/// Size of an encoded digest: four numbers, and one byte with these flags.
+const DIGEST_BYTES: usize = 4 * 8 + 1;
+const HAS_KEY: u8 = 1;
+const IS_TOMBSTONE: u8 = 2;
+const IS_OWN: u8 = 4;
 
 /// Size up to which the digests stay in memory.
 const MEMORY_BYTES: usize = 8 * 1024 * 1024;
@@ -23,25 +27,35 @@ const BLOCK_DIGESTS: usize = 2048;
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Digest {
     pub offset: i64,
+    /// Milliseconds since 1970, or -1.
     pub timestamp: i64,
     /// Hash of key, value and headers.
     pub content: u64,
+    /// Hash of the key.
     pub key: Option<u64>,
     pub is_tombstone: bool,
-    /// True if this copy has written the record.
+    /// True if this copy has written the record, and for all records of a source.
     pub is_own: bool,
 }
 
 impl Digest {
     pub fn of(record: &RecordRef<'_>, is_own: bool) -> Self {
         let key = record.key.map(XxHash3_64::oneshot);
-        let headers = record.headers.clone().flat_map(|(name, value)| [Some(name), value]);
-        let content = [record.value].into_iter().chain(headers).fold(key.unwrap_or(0), |hash, field| {
-            let both = u128::from(hash) << 64 | u128::from(field.map_or(0, XxHash3_64::oneshot));
-            XxHash3_64::oneshot(&both.to_be_bytes())
-        });
-        let (offset, timestamp) = (record.offset.0, record.timestamp_ms.unwrap_or(-1));
-        Self { offset, timestamp, content, key, is_tombstone: record.value.is_none(), is_own }
+
+        let mut content = add_to_hash(key.unwrap_or(0), record.value);
+        for (name, value) in record.headers.clone() {
+            content = add_to_hash(content, Some(name));
+            content = add_to_hash(content, value);
+        }
+
+        Self {
+            offset: record.offset.0,
+            timestamp: record.timestamp_ms.unwrap_or(-1),
+            content,
+            key,
+            is_tombstone: record.value.is_none(),
+            is_own,
+        }
     }
 
     fn encode(&self, bytes: &mut Vec<u8>) {
@@ -49,30 +63,62 @@ impl Digest {
         bytes.put_i64(self.timestamp);
         bytes.put_u64(self.content);
         bytes.put_u64(self.key.unwrap_or(0));
+
+        let flag = |bit: u8, is_set: bool| if is_set { bit } else { 0 };
         bytes.put_u8(
-            u8::from(self.key.is_some()) | u8::from(self.is_tombstone) << 1 | u8::from(self.is_own) << 2,
+            flag(HAS_KEY, self.key.is_some())
+                | flag(IS_TOMBSTONE, self.is_tombstone)
+                | flag(IS_OWN, self.is_own),
         );
     }
 
     fn decode(mut bytes: &[u8]) -> Self {
-        let (offset, timestamp, content) = (bytes.get_i64(), bytes.get_i64(), bytes.get_u64());
-        let (key, flags) = (bytes.get_u64(), bytes.get_u8());
-        let key = (flags & 1 != 0).then_some(key);
-        Self { offset, timestamp, content, key, is_tombstone: flags & 2 != 0, is_own: flags & 4 != 0 }
+        let offset = bytes.get_i64();
+        let timestamp = bytes.get_i64();
+        let content = bytes.get_u64();
+        let key = bytes.get_u64();
+        let flags = bytes.get_u8();
+
+        Self {
+            offset,
+            timestamp,
+            content,
+            key: (flags & HAS_KEY != 0).then_some(key),
+            is_tombstone: flags & IS_TOMBSTONE != 0,
+            is_own: flags & IS_OWN != 0,
+        }
     }
 }
 
-/// Digests of one partition, in order.
+/// Returns the hash of the fields so far and one more. Null differs from an empty field.
+fn add_to_hash(hash: u64, field: Option<&[u8]>) -> u64 {
+    let field = field.map_or(0, XxHash3_64::oneshot);
+    let both = u128::from(hash) << 64 | u128::from(field);
+    XxHash3_64::oneshot(&both.to_be_bytes())
+}
+
+/// Place of consecutive digests.
+#[derive(Clone, Copy, Debug)]
+struct Block {
+    /// Index of the first digest in its list.
+    first: usize,
+    count: usize,
+    /// Position in the store.
+    position: u64,
+}
+
+/// Digests of one side of a partition, in order.
 #[derive(Debug, Default)]
 pub(crate) struct DigestList {
-    /// Index of the first digest of each block, and its position in the store.
-    blocks: Vec<(usize, u64)>,
+    blocks: Vec<Block>,
     pub count: usize,
     /// Offset before which records are deleted or were not read.
     pub start: i64,
     pub last: Option<Digest>,
     /// Highest timestamp of the records that this copy has written, if there are any.
     pub newest_own: Option<i64>,
+    /// Size of the batches in a target cluster.
+    pub bytes: u64,
     /// True if the broker has replaced timestamps.
     pub has_append_time: bool,
     /// Sequence and offset after the last batch that this copy has written.
@@ -83,6 +129,14 @@ impl DigestList {
     pub fn starting_at(start: i64) -> Self {
         Self { start, ..Self::default() }
     }
+}
+
+/// Digests of both sides of one partition.
+#[derive(Clone, Copy)]
+pub(crate) struct PartitionDigests<'a> {
+    pub store: &'a DigestStore,
+    pub source: &'a DigestList,
+    pub target: &'a DigestList,
 }
 
 /// Storage of the digests of all partitions.
@@ -101,22 +155,55 @@ impl DigestStore {
 
     /// Adds digests to the end of a list.
     pub fn append(&mut self, list: &mut DigestList, digests: &[Digest]) -> Result<(), OpsError> {
+        for digests in digests.chunks(BLOCK_DIGESTS) {
+            let position = self.write_block(digests).map_err(unusable)?;
+            list.blocks.push(Block { first: list.count, count: digests.len(), position });
+            list.count += digests.len();
+            list.last = digests.last().copied();
+        }
+
+        let own_times = digests.iter().filter(|digest| digest.is_own).map(|digest| digest.timestamp);
+        list.newest_own = list.newest_own.max(own_times.max());
+        Ok(())
+    }
+
+    /// Writes digests to the end of the store, and returns their position.
+    fn write_block(&mut self, digests: &[Digest]) -> io::Result<u64> {
+        let mut bytes = Vec::with_capacity(digests.len() * DIGEST_BYTES);
+        for digest in digests {
+            digest.encode(&mut bytes);
+        }
+
         let file = self.0.get_mut();
-        for block in digests.chunks(BLOCK_DIGESTS) {
-            let mut bytes = Vec::with_capacity(block.len() * DIGEST_BYTES);
-            block.iter().for_each(|digest| digest.encode(&mut bytes));
-            list.blocks.push((list.count, file.seek(SeekFrom::End(0)).map_err(unusable)?));
-            file.write_all(&bytes).map_err(unusable)?;
-            (list.count, list.last) = (list.count + block.len(), block.last().copied());
-            let own = block.iter().filter(|digest| digest.is_own);
-            list.newest_own = list.newest_own.max(own.map(|digest| digest.timestamp).max());
+        let position = file.seek(SeekFrom::End(0))?;
+        file.write_all(&bytes)?;
+        Ok(position)
+    }
+
+    fn read_block(&self, block: Block) -> Result<Vec<Digest>, OpsError> {
+        let mut file = self.0.borrow_mut();
+        let mut bytes = vec![0; block.count * DIGEST_BYTES];
+        file.seek(SeekFrom::Start(block.position)).map_err(unusable)?;
+        file.read_exact(&mut bytes).map_err(unusable)?;
+        Ok(bytes.chunks(DIGEST_BYTES).map(Digest::decode).collect())
+    }
+
+    /// Returns the first digest of a list.
+    pub fn first(&self, list: &DigestList) -> Result<Option<Digest>, OpsError> {
+        self.cursor(list, i64::MAX).at(0)
+    }
+
+    /// Visits all digests of a list in their order.
+    pub(super) fn for_each(&self, list: &DigestList, mut visit: impl FnMut(Digest)) -> Result<(), OpsError> {
+        for block in &list.blocks {
+            self.read_block(*block)?.into_iter().for_each(&mut visit);
         }
         Ok(())
     }
 
     /// Returns a reader for the digests of a list whose offsets are before `end`.
     pub(super) fn cursor<'a>(&'a self, list: &'a DigestList, end: i64) -> DigestCursor<'a> {
-        DigestCursor { store: self, list, end, first: 0, block: Vec::new() }
+        DigestCursor { store: self, list, end, first_loaded: 0, loaded: Vec::new() }
     }
 }
 
@@ -125,8 +212,8 @@ pub(super) struct DigestCursor<'a> {
     store: &'a DigestStore,
     pub list: &'a DigestList,
     end: i64,
-    first: usize,
-    block: Vec<Digest>,
+    first_loaded: usize,
+    loaded: Vec<Digest>,
 }
 
 impl DigestCursor<'_> {
@@ -135,16 +222,24 @@ impl DigestCursor<'_> {
         if index >= self.list.count {
             return Ok(None);
         }
-        if index < self.first || index >= self.first + self.block.len() {
-            let next = self.list.blocks.partition_point(|(first, _)| *first <= index);
-            let (first, position) = self.list.blocks[next - 1];
-            let count = self.list.blocks.get(next).map_or(self.list.count, |block| block.0) - first;
-            let (mut file, mut bytes) = (self.store.0.borrow_mut(), vec![0; count * DIGEST_BYTES]);
-            file.seek(SeekFrom::Start(position))
-                .and_then(|_| file.read_exact(&mut bytes))
-                .map_err(unusable)?;
-            (self.first, self.block) = (first, bytes.chunks(DIGEST_BYTES).map(Digest::decode).collect());
+
+        let is_loaded = (self.first_loaded..self.first_loaded + self.loaded.len()).contains(&index);
+        if !is_loaded {
+            let blocks = &self.list.blocks;
+            let block = blocks[blocks.partition_point(|block| block.first + block.count <= index)];
+            self.loaded = self.store.read_block(block)?;
+            self.first_loaded = block.first;
         }
-        Ok(Some(self.block[index - self.first]).filter(|digest| digest.offset < self.end))
+
+        let digest = self.loaded[index - self.first_loaded];
+        Ok((digest.offset < self.end).then_some(digest))
+    }
+
+    /// Returns the first index from `index` on whose digest fails a test, or the index after the last digest.
+    pub fn skip_while(&mut self, mut index: usize, test: impl Fn(Digest) -> bool) -> Result<usize, OpsError> {
+        while self.at(index)?.is_some_and(&test) {
+            index += 1;
+        }
+        Ok(index)
     }
 }

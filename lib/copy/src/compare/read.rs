@@ -1,24 +1,26 @@
 //! Reads the digests of both sides. A partition that fails does not stop the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_client::consume::Chunk;
+use kr_client::consume::{Chunk, ReadNotice};
 use kr_client::produce::Sequence;
 use kr_client::{Client, Error, ReadEvent};
 use kr_ops::error::OpsError;
-use kr_ops::observer::{Event, Observer, StepProgress};
+use kr_ops::observer::{Event, Observer};
 use kr_wire::batch::TimestampType;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::ProducerId;
 
 use super::digests::{Digest, DigestList, DigestStore};
+use crate::batch::Piece;
 use crate::contents::Ranges;
+use crate::read_progress::ReadProgress;
 use crate::reader::{ReadStep, Reader, consumer_of};
-use crate::tally::{Tally, length};
+use crate::tally::Tally;
 
-/// Digests by partition.
-pub(crate) type Sides = BTreeMap<TopicPartition, DigestList>;
+/// Digests of one side by partition.
+pub(crate) type DigestLists = BTreeMap<TopicPartition, DigestList>;
 
 /// Test of the partition, the producer and the offset of a record, which is true if this copy has written it.
 type IsOwn<'a> = &'a dyn Fn(&TopicPartition, Option<ProducerId>, i64) -> bool;
@@ -26,49 +28,58 @@ type IsOwn<'a> = &'a dyn Fn(&TopicPartition, Option<ProducerId>, i64) -> bool;
 /// Reads all records of a reader. A partition that is in `targets` is read only a little beyond the last record there.
 pub(crate) async fn read_source(
     mut reader: Reader<'_>,
-    targets: &Sides,
+    targets: &DigestLists,
     store: &mut DigestStore,
     tally: &mut Tally,
     observer: &mut dyn Observer,
-) -> Result<Sides, OpsError> {
-    let mut sides: Sides = reader
-        .starts
-        .iter()
-        .map(|(partition, start)| (partition.clone(), DigestList::starting_at(*start)))
-        .collect();
-    let mut has_reached = BTreeMap::new();
+) -> Result<DigestLists, OpsError> {
+    let mut lists = DigestLists::new();
+    for (partition, start) in &reader.starts {
+        lists.insert(partition.clone(), DigestList::starting_at(*start));
+    }
+    let mut past_target = BTreeSet::new();
+
     tally.begin_progress("comparing", &reader.ranges);
     while let Some(step) = reader.next().await {
         if let ReadStep::Gap(partition, deleted) = step {
-            sides.insert(partition, DigestList::starting_at(deleted.end));
+            lists.insert(partition, DigestList::starting_at(deleted.end));
             continue;
         }
         let Some(piece) = tally.note(step, observer) else { continue };
-        let (partition, mut digests) = (piece.partition, Vec::new());
-        for batch in piece.batches {
-            let batch = batch.readable(&partition);
-            for record in batch.records(&batch.stored.open()?) {
-                digests.push(Digest::of(&record?, true));
-            }
-        }
-        let list = sides.entry(partition.clone()).or_default();
+
+        let partition = piece.partition.clone();
+        let digests = source_digests(piece)?;
+        let list = lists.entry(partition.clone()).or_default();
         store.append(list, &digests)?;
-        if let Some(DigestList { last: Some(last), count, .. }) = targets.get(&partition) {
-            let has_reached: &mut bool = has_reached.entry(partition.clone()).or_default();
-            *has_reached |= digests
-                .iter()
-                .any(|digest| (digest.content, digest.timestamp) == (last.content, last.timestamp));
-            if *has_reached
-                && list.count > *count
-                && list.last.is_some_and(|own| own.timestamp != last.timestamp)
-            {
-                reader.stop(&partition);
-            }
+
+        let Some(target) = targets.get(&partition) else { continue };
+        let Some(last_copy) = target.last else { continue };
+        let is_original =
+            |digest: &Digest| digest.content == last_copy.content && digest.timestamp == last_copy.timestamp;
+        if digests.iter().any(is_original) {
+            past_target.insert(partition.clone());
+        }
+        // Records of one millisecond can be equal, so all of them are needed.
+        let is_later = list.last.is_some_and(|last| last.timestamp != last_copy.timestamp);
+        if past_target.contains(&partition) && list.count > target.count && is_later {
+            reader.stop(&partition);
         }
     }
     observer.notify(Event::ProgressEnded);
-    sides.retain(|partition, _| !tally.failed.contains(partition));
-    Ok(sides)
+
+    lists.retain(|partition, _| !tally.failed.contains(partition));
+    Ok(lists)
+}
+
+fn source_digests(piece: Piece) -> Result<Vec<Digest>, Error> {
+    let mut digests = Vec::new();
+    for batch in piece.batches {
+        let batch = batch.readable(&piece.partition);
+        for record in batch.records(&batch.stored.open()?) {
+            digests.push(Digest::of(&record?, true));
+        }
+    }
+    Ok(digests)
 }
 
 /// Reads offsets of a target cluster.
@@ -79,40 +90,41 @@ pub(crate) async fn read_target(
     store: &mut DigestStore,
     observer: &mut dyn Observer,
 ) -> Result<BTreeMap<TopicPartition, Result<DigestList, Error>>, OpsError> {
-    let mut sides: BTreeMap<_, _> = ranges
-        .iter()
-        .map(|(partition, range)| (partition.clone(), Ok(DigestList::starting_at(range.start))))
-        .collect();
+    let mut lists = BTreeMap::new();
+    for (partition, range) in ranges {
+        lists.insert(partition.clone(), Ok(DigestList::starting_at(range.start)));
+    }
+
+    let mut progress = ReadProgress::new("reading the target", ranges);
     let mut consumer = consumer_of(client, ranges, isolation);
-    let (all_offsets, mut offsets, mut done) = (ranges.values().map(length).sum::<u64>(), 0, 0);
     while let Some(event) = consumer.next_event().await? {
         match event {
             ReadEvent::Records(chunk) => {
-                let Some(Ok(list)) = sides.get_mut(&chunk.topic_partition) else { continue };
-                let digests = digests_of(&chunk, is_own, list)?;
+                let Some(Ok(list)) = lists.get_mut(&chunk.topic_partition) else { continue };
+                let digests = target_digests(&chunk, is_own, list)?;
                 store.append(list, &digests)?;
-                (offsets, done) =
-                    (offsets + length(&(chunk.from.0..chunk.next.0)), done + chunk.size() as u64);
-                let total = (done as f64 * all_offsets as f64 / offsets.max(1) as f64) as u64;
-                observer.notify(Event::Progress(StepProgress {
-                    label: "reading the target",
-                    done,
-                    total,
-                    state: String::new(),
-                }));
+                progress.advance(&chunk.topic_partition, chunk.next.0, chunk.size(), observer);
             }
-            ReadEvent::Lost { topic_partition, error } => drop(sides.insert(topic_partition, Err(error))),
+            ReadEvent::Notice { topic_partition, notice: ReadNotice::Deleted(deleted) } => {
+                lists.insert(topic_partition, Ok(DigestList::starting_at(deleted.end.0)));
+            }
+            ReadEvent::Lost { topic_partition, error } => {
+                lists.insert(topic_partition, Err(error));
+            }
             ReadEvent::Delayed { reason, .. } => observer.warn(format!("{reason}; trying again")),
             ReadEvent::Notice { .. } | ReadEvent::Grown { .. } => {}
         }
     }
     observer.notify(Event::ProgressEnded);
-    Ok(sides)
+    Ok(lists)
 }
 
 /// Returns the digests of a chunk, and notes the facts of its batches in the list.
-fn digests_of(chunk: &Chunk, is_own: IsOwn<'_>, list: &mut DigestList) -> Result<Vec<Digest>, Error> {
-    let (partition, mut digests) = (&chunk.topic_partition, Vec::new());
+fn target_digests(chunk: &Chunk, is_own: IsOwn<'_>, list: &mut DigestList) -> Result<Vec<Digest>, Error> {
+    let partition = &chunk.topic_partition;
+    list.bytes += chunk.size() as u64;
+
+    let mut digests = Vec::new();
     for batch in &chunk.batches {
         if let Some(header) = batch.whole().map(|batch| batch.header)
             && is_own(partition, header.producer_id, header.base_offset.0)
@@ -120,6 +132,7 @@ fn digests_of(chunk: &Chunk, is_own: IsOwn<'_>, list: &mut DigestList) -> Result
             let count = header.last_offset_delta.unsigned_abs() as usize + 1;
             list.own_end = Sequence::of(&header).map(|first| (first.after(count), header.next_offset().0));
         }
+
         for record in batch.open()?.records() {
             let record = record?;
             list.has_append_time |= record.timestamp_type() == TimestampType::LogAppendTime;

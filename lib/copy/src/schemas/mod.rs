@@ -15,10 +15,11 @@ use kr_client::RecordRef;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::OpenBatch;
 use kr_ops::error::{Kind, OpsError};
-use kr_ops::report::Failure;
 use kr_records::schemas::{Fields, RecordField};
 use kr_schema::{Frame, JsonStyle, Message, Schema, SchemaId};
 use kr_text::count::counted;
+
+use crate::losses::{Difference, difference};
 
 pub(crate) use source::{SourceSchemas, StoredSchema};
 pub(crate) use stray::StrayIds;
@@ -120,6 +121,9 @@ impl SchemaCopy {
                 seen.unchanged += u64::from(registers);
                 continue;
             };
+            if self.source.stored[index].is_deleted() {
+                Box::pin(target.look_up_deleted(&self.source, index, &field.subject(record.topic))).await?;
+            }
             let id = target.id_of(&self.source, index, frame.id, registers).await?;
             if id == frame.id {
                 continue;
@@ -152,7 +156,7 @@ impl SchemaCopy {
     }
 
     /// Compares the registries, after the records have been read. `appends` allows the target to have more.
-    pub async fn differences(&mut self, appends: bool) -> Result<Vec<Failure>, OpsError> {
+    pub async fn differences(&mut self, appends: bool) -> Result<Vec<Difference>, OpsError> {
         let Some(target) = &mut self.target else { return Ok(Vec::new()) };
         let (mut found, registry) =
             (target.differences(&self.source, appends).await?, target.registry.clone());
@@ -162,10 +166,8 @@ impl SchemaCopy {
                     let message = format!(
                         "{field}s of {topic} have schema id {id}, which the source lacks, so they would be read with a schema of the target"
                     );
-                    found.push(
-                        crate::losses::difference(topic, message)
-                            .hint("if they have no schema, use --no-schemas"),
-                    );
+                    let hint = "if they have no schema, use --no-schemas";
+                    found.push(Difference::Loss(difference(topic, message).hint(hint)));
                 }
             }
         }

@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 /// Maximum length of a chain of references.
 const DEPTH_MAX: usize = 100;
 
+/// Start of the subject of a schema whose versions were deleted.
+const OWN_SUBJECT_PREFIX: &str = "kr-copy-";
+
 /// Version of a subject. An archive stores it as JSON, so the names of the fields are part of its format.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct StoredSchema {
@@ -29,9 +32,16 @@ impl StoredSchema {
     /// another.
     pub fn without_subject(id: Option<i32>, guid: Option<String>, schema: SchemaSource) -> Self {
         let name = id.map(|id| id.to_string()).or_else(|| guid.clone()).unwrap_or_default();
-        let subject =
-            format!("kr-copy-{name}-{:016x}", twox_hash::XxHash3_64::oneshot(schema.text.as_bytes()));
+        let subject = format!(
+            "{OWN_SUBJECT_PREFIX}{name}-{:016x}",
+            twox_hash::XxHash3_64::oneshot(schema.text.as_bytes())
+        );
         Self { subject, version: 1, id, guid, compatibility: None, schema }
+    }
+
+    /// Returns true for a schema from [`StoredSchema::without_subject`].
+    pub fn is_deleted(&self) -> bool {
+        self.subject.starts_with(OWN_SUBJECT_PREFIX)
     }
 
     /// Returns true for the same version. A subject that was deleted permanently uses its numbers again.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use kr_ops::change::{Change, CompatibilityLevel};
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
-use kr_ops::report::Failure;
 use kr_records::schemas::RecordField;
 use kr_registry::{Deleted, Registry, SchemaSource, SubjectVersion};
 use kr_schema::{Level, Reference, Schema, SchemaId};
@@ -14,7 +13,7 @@ use kr_text::shell::operand;
 
 use super::SourceSchemas;
 use super::version::{NewVersion, end_import, usable_id};
-use crate::losses::difference;
+use crate::losses::{Difference, difference};
 
 /// Registry of a target, with the versions that the schemas of the source have there.
 #[derive(Debug)]
@@ -214,6 +213,25 @@ impl TargetSchemas {
         Ok(())
     }
 
+    /// Finds a schema that the source has deleted in the subject of a topic. An earlier run may have registered it there.
+    pub async fn look_up_deleted(
+        &mut self,
+        source: &SourceSchemas,
+        index: usize,
+        subject: &str,
+    ) -> Result<(), OpsError> {
+        if self.versions.contains_key(&index) || self.used.contains(&index) {
+            return Ok(());
+        }
+        let Some((subject, schema)) = self.subjects.get(subject).zip(self.translated(source, index)) else {
+            return Ok(());
+        };
+
+        let found = self.registry.lookup(subject, &schema, false).await?;
+        self.versions.extend(found.map(|found| (index, found)));
+        Ok(())
+    }
+
     /// Returns the id in the target of the schema at an index, in the form of `old`. A missing subject is registered if
     /// `registers` is true, and otherwise keeps the id.
     pub async fn id_of(
@@ -243,7 +261,7 @@ impl TargetSchemas {
         &mut self,
         source: &SourceSchemas,
         appends: bool,
-    ) -> Result<Vec<Failure>, OpsError> {
+    ) -> Result<Vec<Difference>, OpsError> {
         let (mut found, mut indexes) =
             (Vec::new(), Self::needed(source, &|subject| self.subjects.contains_key(subject))?);
         indexes.extend(&self.used);
@@ -251,7 +269,10 @@ impl TargetSchemas {
             let (stored, subject) = (&source.stored[index], self.subject(source, index).to_owned());
             let differs = |text: String| difference(&subject, format!("subject \"{subject}\" {text}"));
             if !self.look_up(source, index).await? {
-                found.push(differs(format!("lacks version {} of the source", stored.version)));
+                found.push(Difference::Loss(differs(format!(
+                    "lacks version {} of the source",
+                    stored.version
+                ))));
                 continue;
             }
             let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
@@ -262,7 +283,8 @@ impl TargetSchemas {
                 != Some(self.versions[&index].version)
             {
                 let hint = format!("`kr schema show {}` prints it", operand(&subject));
-                found.push(differs("has another latest version than in the source".to_owned()).hint(hint));
+                let text = "has another latest version than in the source".to_owned();
+                found.push(Difference::Harmless(differs(text).hint(hint)));
             }
             if let Some(wanted) = &stored.compatibility
                 && let Ok(level) = self.registry.level(&subject).await
@@ -270,10 +292,8 @@ impl TargetSchemas {
             {
                 let hint =
                     format!("run `kr schema compatibility set {} {}`", operand(&subject), operand(wanted));
-                found.push(
-                    differs(format!("has the compatibility level {}, and its source {wanted}", level.name()))
-                        .hint(hint),
-                );
+                let text = format!("has the compatibility level {}, and its source {wanted}", level.name());
+                found.push(Difference::Harmless(differs(text).hint(hint)));
             }
         }
         Ok(found)

@@ -1,19 +1,22 @@
 //! The side of the source in a comparison, and the reports about its records that clusters and archives share.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
+use kr_ops::topic::retention::has_policy;
 use kr_text::count::counted;
 use kr_wire::fetch::IsolationLevel;
 
 use super::Source;
 use crate::SCHEMAS_TOPIC;
-use crate::compare::{DigestStore, Rules, Sides, read_source};
+use crate::compare::{DigestLists, DigestStore, Rules, read_source};
 use crate::contents::{Ranges, TOMBSTONE_RETENTION, is_compacted};
 use crate::convert::Purpose;
+use crate::losses::Difference;
 use crate::schemas::StrayIds;
 use crate::tally::{Tally, length};
 
@@ -22,8 +25,7 @@ impl Source {
     pub(crate) fn rules(&self, partition: &TopicPartition) -> Rules {
         let topic = &self.contents.topics[&*partition.topic];
         let offsets = &topic.offsets[&partition.partition.0];
-        let has_retention =
-            topic.effective_configs.get("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
+        let has_retention = has_policy(&topic.effective_configs, "delete") != Some(false);
         Rules {
             end: offsets.end,
             is_source_compacted: is_compacted(&topic.effective_configs),
@@ -34,6 +36,14 @@ impl Source {
         }
     }
 
+    /// Returns true if a run must look for missed tombstones in a topic, whose last run was at a time that may be unknown.
+    pub(crate) fn may_lack_tombstones(&self, name: &str, earlier_ms: Option<i64>) -> bool {
+        let topic = &self.contents.topics[name];
+        // The config may have been lower for a while, which only a comparison can show.
+        let is_checked_anyway = self.selection.verifies && is_compacted(&topic.effective_configs);
+        is_checked_anyway || topic.may_lack_tombstones(earlier_ms)
+    }
+
     /// Reads the digests for `--verify`. A compacted partition is read to its current end, because later records may
     /// have replaced those that were copied.
     pub(crate) async fn read_to_verify(
@@ -42,7 +52,7 @@ impl Source {
         store: &mut DigestStore,
         tally: &mut Tally,
         observer: &mut dyn Observer,
-    ) -> Result<Sides, OpsError> {
+    ) -> Result<DigestLists, OpsError> {
         if let Some(client) = self.client().filter(|_| self.selection.stop.is_none()) {
             let latest: Vec<_> =
                 ranges.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
@@ -62,7 +72,7 @@ impl Source {
                 observer.warn(format!("the source has got up to {} since the start of this run; before a cut-over, stop its producers and copy again", counted(newer, "record")));
             }
         }
-        read_source(self.read(ranges, Purpose::Compare)?, &Sides::new(), store, tally, observer).await
+        read_source(self.read(ranges, Purpose::Compare)?, &DigestLists::new(), store, tally, observer).await
     }
 
     /// Reports topics whose records seem to have schemas that were not copied. That is a difference if
@@ -106,38 +116,31 @@ impl Source {
             true => tally.differ(
                 topics
                     .iter()
-                    .map(|topic| Failure::new("SCHEMAS_NOT_COPIED", &**topic, message(topic)).hint(remedy)),
+                    .map(|topic| Failure::new("SCHEMAS_NOT_COPIED", &**topic, message(topic)).hint(remedy))
+                    .map(Difference::Loss),
                 observer,
             ),
             false => warn_each(observer, topics.iter().map(|topic| format!("{}; {remedy}", message(topic)))),
         }
     }
 
-    /// Warns of compacted topics that had fewer records than offsets since an earlier run. `earlier` has the continued
-    /// topics, each with the time of that run if it is known.
+    /// Warns of the topics that could not be checked for missed tombstones, if they had fewer records than offsets.
     pub(crate) fn warn_of_tombstones(
-        &self,
-        earlier: BTreeMap<&str, Option<i64>>,
-        ranges: &Ranges,
+        unchecked: &BTreeSet<Arc<str>>,
+        copied: &Ranges,
         tally: &Tally,
         observer: &mut dyn Observer,
     ) {
-        if self.selection.verifies || self.archive().is_some() {
-            return;
-        }
-        let mut offsets: BTreeMap<&str, u64> = BTreeMap::new();
-        ranges
-            .iter()
-            .for_each(|(partition, range)| *offsets.entry(&partition.topic).or_default() += length(range));
-        let warning = |(name, earlier_ms): (&str, _)| {
-            let has_gaps = tally.topics.get(name)?.records < *offsets.get(name)?;
-            (has_gaps && self.contents.topics.get(name)?.may_lack_tombstones(earlier_ms)).then(|| {
-                let cause = format!(
-                    "{name} may have lost tombstones if the last run is older than its {TOMBSTONE_RETENTION}"
-                );
-                format!("{cause}; --verify finds deleted keys that the target still has")
-            })
+        let has_holes = |name: &&Arc<str>| {
+            let of_topic = copied.iter().filter(|(partition, _)| partition.topic == **name);
+            let offsets: u64 = of_topic.map(|(_, range)| length(range)).sum();
+            tally.topics.get(&***name).is_some_and(|topic| topic.records < offsets)
         };
-        warn_each(observer, earlier.into_iter().filter_map(warning));
+        let warning = |name| {
+            format!(
+                "{name} may have lost tombstones if the last run is older than its {TOMBSTONE_RETENTION}; kr needs Read on the target to add them"
+            )
+        };
+        warn_each(observer, unchecked.iter().filter(has_holes).map(warning));
     }
 }

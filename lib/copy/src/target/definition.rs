@@ -1,93 +1,123 @@
 //! Compares the partitions and configs of a target topic with those of its source. Replicas are not compared.
 
+use kr_ops::manifest::config_value::is_same_value;
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::report::Failure;
-use kr_ops::review::copies::{RETAINING_CONFIGS, limit};
+use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};
 use kr_text::count::counted;
 use kr_text::shell::{operand, option, word};
 
 use super::ClusterCopy;
-use super::topics::TargetTopic;
-use crate::losses::difference;
+use crate::losses::{Difference, difference};
 
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 
+fn topic_difference(name: &str, text: &str) -> Failure {
+    difference(name, format!("topic \"{name}\" {text}"))
+}
+
 impl ClusterCopy {
-    /// Returns the differences of a topic. `has_append_time` is true if the target has replaced timestamps.
-    pub(super) fn topic_differences(
-        &self,
-        source: &str,
-        topic: &TargetTopic,
-        has_append_time: bool,
-    ) -> Vec<Failure> {
-        let (name, described) = (&topic.name, &self.source.contents.topics[source]);
-        let differs = |text: String| difference(name, format!("topic \"{name}\" {text}"));
-        if topic.new.is_some() && self.options.only_compares {
-            return vec![differs("does not exist in the target".to_owned())];
-        }
-        let mut found = Vec::new();
-        if has_append_time
-            && self.options.configs.get(TIMESTAMP_TYPE).is_none_or(|kind| kind != "LogAppendTime")
-        {
-            let hint = format!(
-                "copy to a new topic with -C {TIMESTAMP_TYPE}=CreateTime, or accept this with -C {TIMESTAMP_TYPE}=LogAppendTime"
-            );
-            found.push(differs("has replaced the timestamps of the records".to_owned()).hint(hint));
-        }
-        // With --append, the topic is not meant to be like the source.
-        if self.options.appends && topic.new.is_none() {
-            return found;
-        }
-        if topic.partitions != described.partitions {
-            found.push(differs(format!(
-                "has {}, and its source {}",
-                counted(topic.partitions, "partition"),
-                described.partitions
-            )));
-        }
-        let Some(own) =
-            described.configs.as_ref().filter(|_| !topic.configs.is_empty() || topic.new.is_some())
-        else {
-            let hint =
-                "both sides need DescribeConfigs on the topic; --exclude-config '*' leaves all configs out";
-            let is_wanted = !self.source.selection.excludes_config("*");
-            found.extend(
-                is_wanted
-                    .then(|| differs("may have other configs: they cannot be read".to_owned()).hint(hint)),
-            );
-            return found;
-        };
+    /// Returns the configs that the target of a source topic should have, as far as they are known and compared.
+    pub(super) fn wanted_configs(&self, source: &str) -> TopicConfigs {
+        let described = &self.source.contents.topics[source];
         let mut wanted = described.effective_configs.clone();
-        wanted.retain(|key, _| RETAINING_CONFIGS.contains(&key.as_str()));
-        wanted.extend(own.clone());
+        wanted.extend(described.configs.clone().unwrap_or_default());
         wanted.retain(|key, value| {
             !self.source.selection.excludes_config(key) && !is_foreign_config(key, value)
         });
         wanted.extend(self.options.configs.clone());
+        wanted
+    }
+
+    /// Returns the differences of a source topic. `has_append_time` is true if the target has replaced timestamps.
+    pub(super) fn topic_differences(&self, source: &str, has_append_time: bool) -> Vec<Difference> {
+        let topic = &self.topics[source];
+        if topic.new.is_some() && self.options.only_compares {
+            return vec![Difference::Loss(topic_difference(&topic.name, "does not exist in the target"))];
+        }
+
+        let mut found = Vec::new();
+        let accepts_append_time =
+            self.options.configs.get(TIMESTAMP_TYPE).is_some_and(|kind| kind == "LogAppendTime");
+        if has_append_time && !accepts_append_time {
+            let hint = format!(
+                "copy to a new topic with -C {TIMESTAMP_TYPE}=CreateTime, or accept this with -C {TIMESTAMP_TYPE}=LogAppendTime"
+            );
+            let failure = topic_difference(&topic.name, "has replaced the timestamps of the records");
+            found.push(Difference::Loss(failure.hint(hint)));
+        }
+        if self.is_appended_to(source) {
+            return found;
+        }
+
+        let described = &self.source.contents.topics[source];
+        if topic.partitions != described.partitions {
+            let text = format!(
+                "has {}, and its source {}",
+                counted(topic.partitions, "partition"),
+                described.partitions
+            );
+            found.push(Difference::Harmless(topic_difference(&topic.name, &text)));
+        }
+
+        let is_unknown = described.configs.is_none() || (topic.configs.is_empty() && topic.new.is_none());
+        if is_unknown && !self.source.selection.excludes_config("*") {
+            let hint =
+                "both sides need DescribeConfigs on the topic; --exclude-config '*' leaves all configs out";
+            let failure = topic_difference(&topic.name, "may have other configs: they cannot be read");
+            found.push(Difference::Harmless(failure.hint(hint)));
+        }
+        found.extend(self.config_differences(source));
+        found
+    }
+
+    /// Returns true if the target of a source topic is not meant to be like it.
+    fn is_appended_to(&self, source: &str) -> bool {
+        self.options.appends && self.topics[source].new.is_none()
+    }
+
+    /// Compares the configs that both sides have. It is a loss if the target deletes records earlier.
+    pub(super) fn config_differences(&self, source: &str) -> Vec<Difference> {
+        if self.is_appended_to(source) {
+            return Vec::new();
+        }
+        let name = &self.topics[source].name;
+        let actual = self.topics[source].planned_configs();
+        let wanted = self.wanted_configs(source);
+        let needed = configs_to_keep_as_much(&actual, &wanted);
+
+        let mut found = Vec::new();
         for (key, value) in &wanted {
-            let Some(actual) = topic.configs.get(key).filter(|actual| !is_same(actual, value)) else {
-                continue;
-            };
-            // A target may accept and keep more than the defaults of the source's cluster allow.
-            let is_default = !own.contains_key(key) && !self.options.configs.contains_key(key);
-            let is_higher = limit(&topic.configs, key)
-                .zip(limit(&wanted, key))
-                .is_some_and(|(actual, wanted)| actual >= wanted);
-            if !(is_default && is_higher) {
+            let Some(own) = actual.get(key) else { continue };
+            let exclude = option("--exclude-config", key);
+            if let Some(needed) = needed.get(key) {
+                let text = format!(
+                    "has {key}={own} instead of {needed}, so it deletes records earlier than its source"
+                );
+                let hint = format!("a copy with --yes changes that, and {exclude} accepts it");
+                found.push(Difference::Loss(topic_difference(name, &text).hint(hint)));
+            } else if !is_same_value(own, value) && !self.is_higher_default(source, key, &actual, &wanted) {
                 let set =
                     format!("kr topic config set {} {}", operand(name), word(&format!("{key}={value}")));
-                let hint = format!("run `{set}`, or accept this with {}", option("--exclude-config", key));
-                found.push(differs(format!("has {key}={actual} instead of {value}")).hint(hint));
+                let hint = format!("accept this with {exclude}, or run `{set}`");
+                let text = format!("has {key}={own} instead of {value}");
+                found.push(Difference::Harmless(topic_difference(name, &text).hint(hint)));
             }
         }
         found
     }
-}
 
-/// Returns true if two values differ only in their spelling, or in the order of a list.
-fn is_same(a: &str, b: &str) -> bool {
-    let items = |text: &str| {
-        text.split(',').map(|item| item.trim().to_lowercase()).collect::<std::collections::BTreeSet<_>>()
-    };
-    items(a) == items(b) || a.parse::<f64>().is_ok_and(|number| b.parse() == Ok(number))
+    /// Returns true if the target accepts larger batches than the defaults of the source's cluster allow.
+    fn is_higher_default(
+        &self,
+        source: &str,
+        key: &str,
+        actual: &TopicConfigs,
+        wanted: &TopicConfigs,
+    ) -> bool {
+        let is_own =
+            self.source.contents.topics[source].configs.as_ref().is_some_and(|own| own.contains_key(key));
+        let is_default = !is_own && !self.options.configs.contains_key(key);
+        key == "max.message.bytes" && is_default && limit(actual, key) >= limit(wanted, key)
+    }
 }

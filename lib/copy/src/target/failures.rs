@@ -4,15 +4,28 @@ use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::{Error, ErrorCode};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
+use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_text::shell::{operand, option};
 
 /// Returns the failure for a target with records from elsewhere.
 pub(super) fn other_records(topic: &str) -> Failure {
-    let message = format!("did not copy to topic \"{topic}\": it has records that this copy has not written");
-    let hint = "use --as for another name, or --append to write after them, which duplicates those that the source has too; \
+    let message = format!(
+        "did not copy to topic \"{topic}\": it has records that this copy has not written, or its source was created again"
+    );
+    let hint = "delete it, use --as for another name, or use --append to write after them, which duplicates those that the source has too; \
                 an earlier copy continues with the same --offset, --tail and --where, and with its progress files or Read on the target";
     Failure { kind: Kind::Refused, ..Failure::new("TARGET_NOT_EMPTY", topic, message).hint(hint) }
+}
+
+/// Returns the failure for a target with fewer partitions than its source.
+pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Failure {
+    let message = format!("topic \"{topic}\" has {}, and its source {needs}", counted(has, "partition"));
+    let hint = format!(
+        "a copy with --yes and without --append adds them, as does `kr topic add-partitions {} {needs}`",
+        operand(topic)
+    );
+    Failure::new("TOO_FEW_PARTITIONS", topic, message).hint(hint)
 }
 
 /// Returns the failure for a target that lacks records that it has acknowledged.

@@ -5,14 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{AclOperation, CommittedOffset, GroupType, Offsets, TopicPartition};
+use kr_client::admin::{CommittedOffset, GroupType, Offsets, TopicPartition};
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::group::changeable::{ChangeableGroup, find_changeable_groups};
 use kr_ops::group::reset::changes::{GroupChange, offsets_of};
 use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
 use kr_ops::observer::{Event, Observer, warn_each};
-use kr_ops::report::failures;
 use kr_ops::resend::translate_metadata;
 use kr_wire::ids::Offset;
 
@@ -20,19 +19,35 @@ use super::ClusterCopy;
 use super::progress::{Entry, ProgressFile};
 use crate::contents::{SourceOffset, partition_of};
 
-const VERB: &str = "set the offsets of";
+pub(super) const VERB: &str = "set the offsets of";
 
 impl ClusterCopy {
-    /// Returns the state and the offsets in the target of those groups that may be changed. The others become failures.
-    async fn changeable_groups(&mut self, ids: &[String]) -> BTreeMap<String, (ChangeableGroup, Offsets)> {
+    /// Returns the state and the offsets in the target of those groups that may be changed. The others become failures, except
+    /// for the target's own readers.
+    pub(super) async fn changeable_groups(
+        &mut self,
+        ids: &[String],
+        observer: &mut dyn Observer,
+    ) -> BTreeMap<String, (ChangeableGroup, Offsets)> {
         if ids.is_empty() {
             return BTreeMap::new();
         }
         let (mut found, mut refused) = find_changeable_groups(&self.client, ids, VERB, None).await;
+
+        let choice = &self.source.selection.groups;
+        let readers =
+            refused.extract_if(.., |failure| failure.kind == Kind::Refused && !choice.names(&failure.target));
+        let readers: Vec<String> = readers.map(|failure| failure.target).collect();
+        warn_each(
+            observer,
+            readers
+                .iter()
+                .map(|id| format!("group \"{id}\" has members in the target, so it keeps its offsets")),
+        );
         for failure in refused.iter_mut().filter(|failure| failure.kind == Kind::Refused) {
-            failure.hint =
-                Some("stop its members in the target and copy again, or use --no-groups".to_owned());
+            failure.hint = Some("stop its members in the target, and copy again".to_owned());
         }
+
         let mut existing = found.clone();
         existing.retain(|_, group| group.state.is_some());
         let (mut offsets, unreadable) = offsets_of(&self.client, &existing).await;
@@ -44,61 +59,28 @@ impl ClusterCopy {
             .collect()
     }
 
+    /// Returns true if this copy has committed a target offset for a group in a source partition.
+    pub(super) fn has_committed(&self, group: &str, partition: &TopicPartition, offset: i64) -> bool {
+        let commits = &self.topics[&*partition.topic].progress.state.commits;
+        commits.contains(&(group.to_owned(), partition.partition.0, offset))
+    }
+
     /// Returns the partition of the target, and its current offset unless this copy has committed that.
-    fn other_offset(
+    pub(super) fn other_offset(
         &self,
         group: &str,
         source: &SourceOffset,
         current: &Offsets,
     ) -> Option<(TopicPartition, Option<i64>)> {
         let topic = self.topics.get(&source.topic)?;
-        let partition = partition_of(&topic.name, source.partition);
-        let is_own = |offset: &i64| {
-            topic.progress.state.commits.contains(&(group.to_owned(), source.partition, *offset))
-        };
-        let offset = current.get(&partition).map(|committed| committed.offset.0);
-        // An offset in a topic that does not exist yet is left from a deleted one.
-        Some((partition, offset.filter(|offset| !is_own(offset) && topic.new.is_none())))
-    }
+        let target = partition_of(&topic.name, source.partition);
+        let is_own =
+            |offset| self.has_committed(group, &partition_of(&source.topic, source.partition), offset);
 
-    /// Finds the groups whose offsets can be set.
-    pub(super) async fn plan_groups(&mut self) -> Result<(), OpsError> {
-        let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
-        let mut found = self.changeable_groups(&ids).await;
-        let ids: Vec<String> = found.keys().cloned().collect();
-        for denied in failures(kr_ops::denied::groups(&self.client, &ids, AclOperation::Read, VERB).await) {
-            found.remove(&denied.target);
-            self.tally.failures.push(denied);
-        }
-        let translated = self.translate()?;
-        for (id, (_, current)) in found {
-            let mut replaces = false;
-            for source in self.source.contents.groups[&id].offsets.clone() {
-                let Some((target, Some(other))) = self.other_offset(&id, &source, &current) else { continue };
-                let (partition, new) =
-                    (partition_of(&source.topic, source.partition), translated.of(&source, source.offset));
-                if self.tally.failed.contains(&partition) {
-                    continue;
-                }
-                // Consumers commit with a leader epoch, and a run on another machine does not.
-                let is_of_other_run =
-                    self.discovered.contains(&partition) && current[&target].leader_epoch.is_none();
-                let is_copied = self.progress(&partition).is_some_and(|known| source.offset <= known.next);
-                let is_unchanged = new == Some(other) && is_copied;
-                if is_of_other_run || is_unchanged {
-                    self.record(
-                        &partition,
-                        Entry::Commit { group: id.clone(), partition: source.partition, target: other },
-                    );
-                }
-                replaces |= !(is_unchanged || is_of_other_run && Some(other) <= new);
-            }
-            self.groups.insert(id, replaces);
-        }
-        for topic in self.tally.topics.values_mut() {
-            topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
-        }
-        Ok(())
+        // An offset in a topic that does not exist yet is left from a deleted one.
+        let offset = current.get(&target).map(|committed| committed.offset.0);
+        let other = offset.filter(|offset| !is_own(*offset) && topic.new.is_none());
+        Some((target, other))
     }
 
     /// Returns the offset for a group that has `current` in the target, and a warning. The target may have earlier records
@@ -136,7 +118,7 @@ impl ClusterCopy {
     }
 
     /// Returns the target offsets by source topic, partition and offset, for the partitions that were copied completely.
-    fn translate(&self) -> Result<Translation, OpsError> {
+    pub(super) fn translate(&self) -> Result<Translation, OpsError> {
         let mut wanted: BTreeMap<&str, BTreeSet<(i32, i64)>> = BTreeMap::new();
         for source in self.source.contents.groups.values().flat_map(|group| &group.offsets) {
             let partition = partition_of(&source.topic, source.partition);
@@ -162,7 +144,7 @@ impl ClusterCopy {
         let translated = self.translate()?;
         let ids: Vec<String> = self.groups.keys().cloned().collect();
         let (mut changes, mut warnings) = (Vec::new(), Vec::new());
-        for (id, (standing, current)) in self.changeable_groups(&ids).await {
+        for (id, (standing, current)) in self.changeable_groups(&ids, observer).await {
             let group = self.source.contents.groups[&id].clone();
             let is_new_share_group = standing.state.is_none() && group.is_share_group;
             let group_type = if is_new_share_group { GroupType::Share } else { standing.group_type };
@@ -177,9 +159,12 @@ impl ClusterCopy {
                     self.without_skipping(&id, source, new, current.get(&partition).map(|at| at.offset.0));
                 warnings.extend(warning);
                 if let Some(other) = other.filter(|other| *other > new) {
-                    warnings.push(format!(
-                        "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
-                    ));
+                    // A comparison reports this itself.
+                    if !self.tally.verifies {
+                        warnings.push(format!(
+                            "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
+                        ));
+                    }
                     continue;
                 }
                 let entry = Entry::Commit { group: id.clone(), partition: source.partition, target: new };
@@ -235,11 +220,11 @@ impl ClusterCopy {
 }
 
 /// Target offsets by source topic, partition and offset.
-struct Translation(BTreeMap<String, BTreeMap<(i32, i64), i64>>);
+pub(super) struct Translation(BTreeMap<String, BTreeMap<(i32, i64), i64>>);
 
 impl Translation {
     /// Translates an offset in the partition of a commit.
-    fn of(&self, commit: &SourceOffset, offset: i64) -> Option<i64> {
+    pub fn of(&self, commit: &SourceOffset, offset: i64) -> Option<i64> {
         self.0.get(&commit.topic)?.get(&(commit.partition, offset)).copied()
     }
 

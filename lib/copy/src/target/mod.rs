@@ -5,16 +5,21 @@
 
 mod definition;
 mod failures;
+mod follow;
+mod group_plan;
 mod groups;
 mod progress;
 mod resume;
 mod subjects;
+mod tombstones;
 mod topics;
 mod verify;
+mod verify_groups;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Client;
@@ -24,11 +29,13 @@ use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::{Failure, Report};
+use kr_ops::topic::retention::TopicConfigs;
 use kr_registry::Registry;
 use kr_text::count::counted;
 use kr_wire::ids::ProducerId;
 use tokio::time::Instant;
 
+pub use self::group_plan::NOT_CONFIRMED;
 use self::progress::{Entry, PartitionProgress};
 use self::topics::TargetTopic;
 use crate::compare::Rules;
@@ -59,6 +66,10 @@ pub struct TargetOptions {
     pub rewrites_keys: bool,
     /// True if the sides are compared without a copy.
     pub only_compares: bool,
+    /// True if existing topics may get more partitions, and configs with which they keep more.
+    pub follows_source: bool,
+    /// True if groups may lose offsets that this copy has not set.
+    pub replaces_offsets: bool,
     /// Identity of the target cluster.
     pub cluster: Option<String>,
     /// Directory of the progress files.
@@ -78,6 +89,8 @@ pub struct ClusterCopy {
     logs: Ranges,
     /// Source partitions whose progress was found in the target, and not in a file.
     discovered: BTreeSet<TopicPartition>,
+    /// Source topics that may have lost tombstones, and whose targets cannot be read.
+    unchecked_for_tombstones: BTreeSet<Arc<str>>,
     has_registry: bool,
     planned_at: Instant,
     schema_changes: Vec<Change>,
@@ -104,6 +117,7 @@ impl ClusterCopy {
             topics: BTreeMap::new(),
             logs: Ranges::new(),
             discovered: BTreeSet::new(),
+            unchecked_for_tombstones: BTreeSet::new(),
             has_registry: registry.is_some(),
             planned_at: Instant::now(),
             schema_changes: Vec::new(),
@@ -115,13 +129,16 @@ impl ClusterCopy {
         copy.plan_schemas(registry, observer).await?;
         copy.plan_resume(observer).await?;
         copy.source.contents.topics.retain(|name, _| copy.topics.contains_key(name));
+        copy.plan_following(observer);
         copy.source.contents.drop_other_offsets();
+
         for (name, topic) in &copy.topics {
             copy.tally.add_topic(&copy.source.contents, name, &topic.name, topic.new.is_some());
         }
         copy.tally.estimate(&copy.ranges());
         if !copy.options.only_compares {
-            copy.plan_groups().await?;
+            copy.plan_tombstones(observer).await?;
+            copy.plan_groups(observer).await?;
         }
         Ok(copy)
     }
@@ -150,36 +167,24 @@ impl ClusterCopy {
 
     /// Returns the changes to review.
     pub fn intent(&self) -> Intent {
+        let mut changes = Vec::new();
+        let new: Vec<_> = self.topics.values().filter_map(|topic| topic.new.clone()).collect();
+        if !new.is_empty() {
+            changes.push(Change::CreateTopics(new));
+        }
+
+        let following = self.following_changes();
         let ranges = self.ranges();
-        let copied = |(name, topic): (&String, &TargetTopic)| {
-            let described = &self.source.contents.topics[name];
-            let left = || ranges.range(partition_of(name, 0)..=partition_of(name, i32::MAX));
-            let stored = || {
-                self.source
-                    .archive()
-                    .map(|archive| left().map(|(partition, range)| archive.stored(partition, range)))
-            };
-            CopiedTopic {
-                name: topic.name.clone(),
-                offsets: left().map(|(_, range)| length(range)).sum(),
-                has_other_records: topic.has_other_records,
-                oldest_ms: match stored() {
-                    Some(stored) => stored.filter_map(|stored| stored.oldest_ms).min(),
-                    None => described.oldest_timestamp.filter(|_| !topic.is_continued),
-                },
-                restored_bytes: stored().and_then(|stored| stored.map(|stored| stored.bytes as i64).max()),
-                source_configs: described.effective_configs.clone(),
-                target_configs: topic.configs.clone(),
-            }
-        };
         let records = RecordCopy {
-            topics: self.topics.iter().map(copied).collect(),
+            topics: self.topics.keys().map(|name| self.copied_topic(name, &ranges)).collect(),
             groups: self.groups.clone(),
+            follows_source: !following.is_empty(),
             now_ms: jiff::Timestamp::now().as_millisecond(),
         };
-        let new: Vec<_> = self.topics.values().filter_map(|topic| topic.new.clone()).collect();
-        let mut changes = Vec::from_iter((!new.is_empty()).then_some(Change::CreateTopics(new)));
-        changes.extend(self.schema_changes.iter().cloned().chain([Change::CopyRecords(records)]));
+        changes.extend(following);
+        changes.extend(self.schema_changes.iter().cloned());
+        changes.push(Change::CopyRecords(records));
+
         let names: Vec<String> = self.topics.values().map(|topic| topic.name.clone()).collect();
         let action = match names.as_slice() {
             [one] => format!("copy records to topic \"{one}\""),
@@ -187,6 +192,38 @@ impl ClusterCopy {
         };
         let targets = names.into_iter().chain(self.groups.keys().cloned()).collect();
         Intent { changes, action: Some(action), targets: Some(targets), ..Intent::default() }
+    }
+
+    /// Describes the copy of a source topic for the review.
+    fn copied_topic(&self, name: &str, ranges: &Ranges) -> CopiedTopic {
+        let topic = &self.topics[name];
+        let described = &self.source.contents.topics[name];
+        let left = ranges.range(partition_of(name, 0)..=partition_of(name, i32::MAX));
+
+        // The plan has reported the differences of such a topic, with the change that mends them.
+        let is_compared_already = topic.new.is_none() && !self.options.appends;
+        let mut copied = CopiedTopic {
+            name: topic.name.clone(),
+            offsets: left.clone().map(|(_, range)| length(range)).sum(),
+            has_other_records: topic.has_other_records,
+            oldest_ms: if topic.is_continued { None } else { described.oldest_timestamp },
+            newest_ms: None,
+            missed_tombstones: self.source.converter.missed_tombstones_in(name),
+            restored_bytes: None,
+            source_configs: if is_compared_already {
+                TopicConfigs::new()
+            } else {
+                described.effective_configs.clone()
+            },
+            target_configs: topic.planned_configs(),
+        };
+        if let Some(archive) = self.source.archive() {
+            let stored: Vec<_> = left.map(|(partition, range)| archive.stored(partition, range)).collect();
+            copied.oldest_ms = stored.iter().filter_map(|stored| stored.oldest_ms).min();
+            copied.newest_ms = stored.iter().filter_map(|stored| stored.newest_ms).max();
+            copied.restored_bytes = stored.iter().map(|stored| stored.bytes as i64).max();
+        }
+        copied
     }
 
     /// Returns the planned or copied topics, with all failures so far.
@@ -206,23 +243,34 @@ impl ClusterCopy {
         if self.planned_at.elapsed() > PLAN_MAX_AGE {
             self.resume(self.existing_partitions(), observer).await?;
         }
-        let continued = self.topics.iter().filter(|(_, topic)| topic.is_continued);
-        let earlier: Vec<_> =
-            continued.map(|(name, topic)| (name.clone(), topic.progress.modified_ms())).collect();
+        self.follow_source(observer).await?;
+
         let ranges = self.ranges();
         self.report_schemas(observer);
         let written = self.write_records(observer).await;
         observer.notify(Event::ProgressEnded);
+        self.note_written_records(observer);
         self.report_schemas(observer);
         written?;
+
         warn_each(observer, self.source.converter.schemas.iter().flat_map(SchemaCopy::warnings));
-        let earlier = earlier.iter().map(|(name, ms)| (name.as_str(), *ms)).collect();
-        self.source.warn_of_tombstones(earlier, &ranges, &self.tally, observer);
         if !self.tally.verifies {
+            Source::warn_of_tombstones(&self.unchecked_for_tombstones, &ranges, &self.tally, observer);
             self.source.report_stray_ids(self.has_registry, &mut self.tally, observer).await;
         }
+
         self.commit_offsets(observer).await?;
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(|progress| progress.sync()))
+    }
+
+    /// Tells the journal how many records the new topics have got, so that an undo can see if others have written since.
+    fn note_written_records(&mut self, observer: &mut dyn Observer) {
+        let Some(UndoData::DeleteTopics { topics: created, written }) = self.undo.first_mut() else { return };
+        for topic in self.topics.values().filter(|topic| created.contains_key(&topic.name)) {
+            let ends = topic.progress.state.partitions.values().map(|partition| partition.target_end);
+            written.insert(topic.name.clone(), ends.sum());
+        }
+        observer.notify(Event::Intent(UndoData::Parts { parts: self.undo.clone() }));
     }
 
     fn report_schemas(&mut self, observer: &mut dyn Observer) {

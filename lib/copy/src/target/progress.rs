@@ -90,6 +90,8 @@ pub(super) enum Entry {
     Ack { partition: i32, target: i64 },
     /// An offset is about to be committed.
     Commit { group: String, partition: i32, target: i64 },
+    /// The target has an offset that a run without this file has probably committed, and the user has not decided on it.
+    Found { group: String, partition: i32, target: i64 },
 }
 
 impl Entry {
@@ -150,6 +152,8 @@ pub(super) struct TopicProgress {
     pub partitions: BTreeMap<i32, PartitionProgress>,
     /// Group, partition and offset of all commits.
     pub commits: BTreeSet<(String, i32, i64)>,
+    /// The same for the entries [`Entry::Found`].
+    pub found: BTreeSet<(String, i32, i64)>,
 }
 
 /// Receiver of copied offsets: the partition, a run of source offsets, and the target offset of the first.
@@ -215,6 +219,9 @@ impl TopicProgress {
             }
             Entry::Commit { group, partition, target } => {
                 self.commits.insert((group, partition, target));
+            }
+            Entry::Found { group, partition, target } => {
+                self.found.insert((group, partition, target));
             }
         }
         Ok(())

@@ -6,9 +6,10 @@ use std::ops::Range;
 
 use kr_client::ErrorClass;
 use kr_client::admin::{OffsetSpec, TopicPartition};
-use kr_ops::error::OpsError;
+use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
+use kr_ops::topic::retention::Retention;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::ProducerId;
 
@@ -16,16 +17,22 @@ use super::ClusterCopy;
 use super::failures::{lost_records, older_records, other_records, unknown_gap};
 use super::progress::{Entry, PartitionProgress};
 use crate::batch::{count_of, take_first};
-use crate::compare::{Comparison, DigestList, DigestStore, Rules, Sides, read_source, read_target};
+use crate::compare::{
+    Comparison, DigestLists, DigestStore, Pairing, PartitionDigests, Rules, read_source, read_target,
+};
 use crate::contents::{Ranges, partition_of};
 use crate::convert::Purpose;
-use crate::losses::{is_purged, truncated};
+use crate::losses::{Difference, is_purged, truncated};
 use crate::tally::length;
 
 impl ClusterCopy {
     /// Returns the selected partitions whose targets existed before this run.
     pub(super) fn existing_partitions(&self) -> Vec<TopicPartition> {
-        self.ranges().into_keys().filter(|partition| self.topics[&*partition.topic].new.is_none()).collect()
+        let existed = |partition: &TopicPartition| {
+            let topic = &self.topics[&*partition.topic];
+            topic.new.is_none() && partition.partition.0 < topic.partitions
+        };
+        self.ranges().into_keys().filter(existed).collect()
     }
 
     /// Checks that neither side has lost what earlier runs have copied, and finds where the partitions continue.
@@ -73,6 +80,14 @@ impl ClusterCopy {
         }
         if is_older && log.start == 0 {
             self.tally.fail(partition.clone(), older_records(&target));
+            return None;
+        }
+
+        let retention = Retention::of(&self.topics[&*partition.topic].configs);
+        let oldest_ms = self.source.contents.topics[&*partition.topic].oldest_timestamp;
+        let has_expired =
+            oldest_ms.is_some_and(|ms| retention.is_overdue(ms, jiff::Timestamp::now().as_millisecond()));
+        if has_expired || self.tally.verifies {
             return None;
         }
         Some(format!(
@@ -140,10 +155,15 @@ impl ClusterCopy {
         }
         // A run that only compares reports such records as differences.
         let refuses = !self.options.appends && !self.options.only_compares;
-        let refused = self.topics.iter().filter(|(_, topic)| topic.has_other_records && refuses);
-        for (source, failure) in
-            refused.map(|(source, topic)| (source.clone(), other_records(&topic.name))).collect::<Vec<_>>()
-        {
+        let mut refused = Vec::new();
+        for (source, topic) in self.topics.iter().filter(|(_, topic)| topic.has_other_records && refuses) {
+            let mut failure = other_records(&topic.name);
+            if self.tally.verifies {
+                failure.kind = Kind::Condition;
+            }
+            refused.push((source.clone(), failure));
+        }
+        for (source, failure) in refused {
             self.drop_topic(&source, failure);
         }
         Ok(())
@@ -209,7 +229,7 @@ impl ClusterCopy {
             observer,
         )
         .await?;
-        let (mut targets, mut ranges) = (Sides::new(), Ranges::new());
+        let (mut targets, mut ranges) = (DigestLists::new(), Ranges::new());
         for (target, list) in read {
             let (partition, wanted) = (&sources[&target], self.selected(&sources[&target]));
             match list {
@@ -241,11 +261,13 @@ impl ClusterCopy {
         self.source.converter.only = only;
         let mut gaps = Vec::new();
         for (partition, source) in &sources {
-            let origin = self.progress(partition).map_or((0, 0), |known| (known.next, known.target_end));
-            let (sides, rules) = ([source, &targets[partition]], Rules { origin, ..self.rules(partition) });
-            let comparison = Comparison::of(&store, sides, &rules)?;
-            match self.continues(partition, sides, &comparison) {
-                Ok(true) => self.adopt(partition, sides, &comparison),
+            let (source_origin, target_origin) =
+                self.progress(partition).map_or((0, 0), |known| (known.next, known.target_end));
+            let rules = Rules { source_origin, target_origin, ..self.rules(partition) };
+            let digests = PartitionDigests { store: &store, source, target: &targets[partition] };
+            let comparison = Comparison::of(digests, &rules)?;
+            match self.continues(partition, digests, &comparison) {
+                Ok(true) => self.adopt(partition, digests, &comparison),
                 Ok(false) => {
                     self.skip_other_records(partition);
                     continue;
@@ -256,15 +278,38 @@ impl ClusterCopy {
                 }
             }
             // Without a common record, only the numbers can show that the target has all that the source has deleted.
-            if comparison.equal == 0
-                && source.start - origin.0 > self.logs[partition].end - origin.1
-                && !is_purged(partition)
-            {
-                gaps.push(unknown_gap(partition, source.start));
+            let has_deleted_more = source.start - source_origin > self.logs[partition].end - target_origin;
+            if comparison.pairing.equal == 0 && has_deleted_more && !is_purged(partition) {
+                gaps.push(self.possible_gap(partition, digests)?);
             }
         }
         self.tally.differ(gaps, observer);
         Ok(())
+    }
+
+    /// Returns the difference for a source that has deleted more offsets than its target has. Transaction markers and records
+    /// from before the first run also take offsets, so that is no loss in a topic that has just been quiet.
+    fn possible_gap(
+        &self,
+        partition: &TopicPartition,
+        digests: PartitionDigests<'_>,
+    ) -> Result<Difference, OpsError> {
+        let retention = Retention::of(&self.source.contents.topics[&*partition.topic].effective_configs);
+        let now_ms = jiff::Timestamp::now().as_millisecond();
+        let have_copies_expired =
+            digests.target.newest_own.is_some_and(|ms| retention.is_overdue(ms, now_ms));
+
+        // A busy partition has records of nearly its whole retention.
+        let half = Retention { ms: retention.ms / 2, ..retention };
+        let first = digests.store.first(digests.source)?;
+        let was_quiet = first.is_none_or(|record| !half.is_overdue(record.timestamp, now_ms));
+
+        let failure = unknown_gap(partition, digests.source.start);
+        Ok(if have_copies_expired && was_quiet {
+            Difference::Harmless(failure)
+        } else {
+            Difference::Loss(failure)
+        })
     }
 
     /// Returns true if the compared records of a target are a copy of the source, and false if they come from elsewhere.
@@ -272,20 +317,21 @@ impl ClusterCopy {
     fn continues(
         &self,
         partition: &TopicPartition,
-        [source, target]: [&DigestList; 2],
+        PartitionDigests { source, target, .. }: PartitionDigests<'_>,
         comparison: &Comparison,
     ) -> Result<bool, Box<Failure>> {
-        let (rules, lacking) = (self.rules(partition), comparison.source);
+        let rules = self.rules(partition);
+        let Pairing { equal, mapping, source: lacking, own, .. } = &comparison.pairing;
         if target.newest_own.is_none() {
             let is_complete =
                 !comparison.has_missing() || (lacking.between.count == 0 && self.logs[partition].start > 0);
-            return Ok(comparison.equal > 0 && is_complete && !comparison.has_extra());
+            return Ok(*equal > 0 && is_complete && !comparison.has_extra());
         }
-        let is_sparse = rules.is_source_compacted || rules.is_target_compacted || rules.is_filtered;
+        let is_sparse = rules.is_compacted() || rules.is_filtered;
         if lacking.between.count > 0 && !is_sparse && !self.options.only_compares {
             return Err(Box::new(lost_records(&self.target_of(partition))));
         }
-        if comparison.own.after.count == 0 || lacking.after.count == 0 {
+        if own.after.count == 0 || lacking.after.count == 0 {
             return Ok(true);
         }
         let is_past = self.source.archive().is_some() || rules.has_stop;
@@ -293,7 +339,7 @@ impl ClusterCopy {
             return Err(Box::new(older_records(&self.target_of(partition))));
         }
         let start = self.progress(partition).map_or(0, |known| known.next);
-        match comparison.mapping.end() {
+        match mapping.end() {
             _ if rules.is_source_compacted => Ok(true),
             None if source.start > start => Ok(true),
             end => Err(Box::new(truncated(partition, end.map_or(start, |end| end.0)))),
@@ -304,23 +350,25 @@ impl ClusterCopy {
     fn adopt(
         &mut self,
         partition: &TopicPartition,
-        [source, target]: [&DigestList; 2],
+        PartitionDigests { source, target, .. }: PartitionDigests<'_>,
         comparison: &Comparison,
     ) {
-        let (index, log, mapping) =
-            (partition.partition.0, self.logs[partition].clone(), &comparison.mapping);
+        let index = partition.partition.0;
+        let log = self.logs[partition].clone();
+        let pairing = &comparison.pairing;
+        let mapping = &pairing.mapping;
         let has_expired = source.start > self.progress(partition).map_or(0, |known| known.next);
         if self.progress(partition).is_none() {
             let (first, target) =
                 mapping.start().unwrap_or((source.start, if has_expired { log.end } else { log.start }));
-            let source = if comparison.source.before.count > 0 && comparison.has_missing() {
+            let source = if pairing.source.before.count > 0 && comparison.has_missing() {
                 first
             } else {
                 source.start
             };
-            let target = if has_expired || comparison.foreign.before.count > 0 { target } else { log.start };
+            let target = if has_expired || pairing.foreign.before.count > 0 { target } else { log.start };
             self.record(partition, Entry::At { partition: index, source, target });
-            if let Some((_, target)) = mapping.end().filter(|_| comparison.has_unmarked_copies) {
+            if let Some((_, target)) = mapping.end().filter(|_| pairing.has_unmarked_copies) {
                 self.record(partition, Entry::Adopted { partition: index, target });
             }
         }
@@ -328,10 +376,10 @@ impl ClusterCopy {
             self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });
         }
         let next = mapping.end().map_or(source.start, |end| end.0);
-        if comparison.source.after.count > 0 || (comparison.equal == 0 && has_expired) {
-            self.topic_mut(partition).has_other_records |= comparison.foreign.after.count > 0;
+        if pairing.source.after.count > 0 || (pairing.equal == 0 && has_expired) {
+            self.topic_mut(partition).has_other_records |= pairing.foreign.after.count > 0;
             self.continue_after_all(partition, next);
-        } else if comparison.own.after.count + comparison.foreign.after.count > 0 {
+        } else if pairing.own.after.count + pairing.foreign.after.count > 0 {
             // Nothing is left to copy. The later records stay unknown, because a newer source may have them.
             let target = self.progress(partition).map_or(log.start, |known| known.target_end);
             self.record(
@@ -381,7 +429,7 @@ impl ClusterCopy {
     }
 
     /// Returns the selected offsets of a source partition.
-    fn selected(&self, partition: &TopicPartition) -> Range<i64> {
+    pub(super) fn selected(&self, partition: &TopicPartition) -> Range<i64> {
         self.source.contents.topics[&*partition.topic].offsets[&partition.partition.0].clone()
     }
 }

@@ -11,6 +11,7 @@ use kr_schema::SchemaId;
 
 use super::ClusterCopy;
 use crate::convert::Purpose;
+use crate::losses::Difference;
 use crate::reader::ReadStep;
 use crate::schemas::{SchemaCopy, StrayIds, TargetSchemas, changed_keys};
 
@@ -48,7 +49,8 @@ impl ClusterCopy {
                 let message =
                     "the target has no schema registry, so the records keep the schema ids of the source";
                 let hint = "set schema.registry.url for the target, or accept this with --no-schemas";
-                self.tally.differ([Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint)], observer);
+                let failure = Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint);
+                self.tally.differ([Difference::Loss(failure)], observer);
             } else {
                 // Records may still use subjects with other names.
                 self.source.converter.stray_ids = Some(StrayIds::for_target());

@@ -9,14 +9,16 @@ use kr_client::admin::{AclOperation, ConfigDetail, ConfigEntry, ConfigTarget, Ne
 use kr_client::cluster_view::Topic;
 use kr_client::undo::UndoData;
 use kr_ops::error::{Kind, OpsError};
+use kr_ops::manifest::config_value::is_same_value;
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures};
+use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_much};
 use kr_text::count::counted;
-use kr_text::shell::operand;
 use rustix::io::Errno;
 
-use super::failures::not_created;
+use super::failures::{not_created, too_few_partitions};
+use super::follow::Following;
 use super::progress::{CopyIdentity, ProgressFile};
 use super::{ClusterCopy, TOPIC_PLACEHOLDER};
 
@@ -29,7 +31,12 @@ pub(super) struct TargetTopic {
     /// Number of partitions.
     pub partitions: i32,
     /// Effective configs, as far as they are known.
-    pub configs: BTreeMap<String, String>,
+    pub configs: TopicConfigs,
+    /// Configs of an existing topic with their sources.
+    pub config_entries: Vec<ConfigEntry>,
+    pub following: Following,
+    /// True if it exists with another replication factor than the user has asked for.
+    pub has_other_replicas: bool,
     /// True if it has records that this copy has not written.
     pub has_other_records: bool,
     /// True if an earlier run has started the copy.
@@ -38,6 +45,22 @@ pub(super) struct TargetTopic {
 }
 
 impl TargetTopic {
+    /// Stores the description of an existing topic. Progress that belongs to an earlier topic of its name is dropped.
+    fn describe(&mut self, found: &Topic, entries: Vec<ConfigEntry>) {
+        let id = found.id.map(|id| id.to_string());
+        let known = &self.progress.state;
+        let is_recreated = id.is_some() && known.target_topic_id.is_some() && id != known.target_topic_id;
+        self.is_continued = !known.partitions.is_empty() && !is_recreated;
+        if !self.is_continued {
+            self.progress.restart(id);
+        }
+
+        self.partitions = i32::try_from(found.partitions.len()).unwrap_or(i32::MAX);
+        self.configs =
+            entries.iter().filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect();
+        self.config_entries = entries;
+    }
+
     /// Returns the target offset for each partition and source offset, as [`ProgressFile::translate`] does.
     pub fn translate(&self, wanted: BTreeSet<(i32, i64)>) -> Result<BTreeMap<(i32, i64), i64>, OpsError> {
         self.progress
@@ -52,6 +75,24 @@ impl TargetTopic {
     ) -> Result<T, OpsError> {
         work(&mut self.progress).map_err(|error| progress_error(&self.name, &self.progress.path, error))
     }
+}
+
+/// Returns the configs with which a new topic keeps records like its source, or longer. It would otherwise get `defaults`,
+/// which are empty if the cluster does not report them.
+fn retention_of_source(defaults: &TopicConfigs, wanted: &TopicConfigs) -> TopicConfigs {
+    let mut configs = wanted.clone();
+    if defaults.is_empty() {
+        configs.retain(|key, _| key == "retention.ms");
+        return configs;
+    }
+
+    configs.retain(|key, value| {
+        key == CLEANUP_POLICY && defaults.get(key).is_some_and(|own| !is_same_value(own, value))
+    });
+    let mut with_policy = defaults.clone();
+    with_policy.extend(configs.clone());
+    configs.extend(configs_to_keep_as_much(&with_policy, wanted));
+    configs
 }
 
 fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
@@ -94,12 +135,14 @@ impl ClusterCopy {
             };
             let progress = ProgressFile::open(&self.options.progress_dir, identity)
                 .map_err(|(path, error)| progress_error(&name, &path, error))?;
-            let configs = BTreeMap::new();
             let topic = TargetTopic {
                 name,
                 new: None,
                 partitions: described.partitions,
-                configs,
+                configs: TopicConfigs::new(),
+                config_entries: Vec::new(),
+                following: Following::default(),
+                has_other_replicas: false,
                 has_other_records: false,
                 is_continued: false,
                 progress,
@@ -172,8 +215,9 @@ impl ClusterCopy {
         self.validate(sources.to_vec(), observer).await
     }
 
-    /// Lets the cluster check new topics. A topic that it rejects loses the configs of other releases and vendors, or the
-    /// replicas for which it has no brokers. Only the cluster knows that number: KRaft also uses brokers that are down.
+    /// Lets the cluster check new topics, and adds the retention of the source where the defaults keep less. A topic that it
+    /// rejects loses the configs of other releases and vendors, or the replicas for which it has no brokers. Only the cluster
+    /// knows that number: KRaft also uses brokers that are down.
     async fn validate(
         &mut self,
         mut sources: Vec<String>,
@@ -186,6 +230,7 @@ impl ClusterCopy {
                 sources.drain(..).filter_map(|name| self.topics.get(&name)?.new.clone()).collect();
             for (name, result) in self.client.create_topics(&new, true).await? {
                 let Some(source) = by_target.get(&name) else { continue };
+                let wanted = self.wanted_configs(source);
                 let Some(TargetTopic { new: Some(new), configs, .. }) = self.topics.get_mut(source) else {
                     continue;
                 };
@@ -195,8 +240,16 @@ impl ClusterCopy {
                 let foreign: Vec<String> =
                     new.configs.iter().filter(is_foreign).map(|(key, _)| key.clone()).collect();
                 match result {
-                    Ok(created) if created.configs.is_empty() => configs.clone_from(&new.configs),
-                    Ok(created) => *configs = created.configs,
+                    Ok(created) => {
+                        let mut retention = retention_of_source(&created.configs, &wanted);
+                        retention.retain(|key, _| !new.configs.contains_key(key));
+                        *configs =
+                            if created.configs.is_empty() { new.configs.clone() } else { created.configs };
+                        if !retention.is_empty() {
+                            new.configs.extend(retention);
+                            sources.push(source.clone());
+                        }
+                    }
                     Err(error) if error.code() == Some(ErrorCode::INVALID_CONFIG) && !foreign.is_empty() => {
                         new.configs.retain(|key, _| !foreign.contains(key));
                         warnings.push(format!(
@@ -236,42 +289,28 @@ impl ClusterCopy {
     ) {
         let mut warnings = Vec::new();
         for (source, found) in existing {
-            let (name, has) = (&found.name, found.partitions.len());
-            let needs = usize::try_from(self.source.contents.topics[source].partitions).unwrap_or(0);
             let Some(topic) = self.topics.get_mut(source) else { continue };
-            let (id, known) = (found.id.map(|id| id.to_string()), &topic.progress.state);
-            let is_recreated = id.is_some() && known.target_topic_id.is_some() && id != known.target_topic_id;
-            topic.is_continued = !known.partitions.is_empty() && !is_recreated;
-            if !topic.is_continued {
-                topic.progress.restart(id);
-            }
-            topic.partitions = i32::try_from(has).unwrap_or(i32::MAX);
-            let entries =
-                described.remove(&ConfigTarget::Topic(name.clone())).and_then(Result::ok).unwrap_or_default();
-            topic.configs =
-                entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect();
-            let other_config =
-                self.options.configs.iter().any(|(key, value)| topic.configs.get(key) != Some(value));
-            let other_replicas = self.options.replication_factor.is_some_and(|wanted| {
+            let name = &found.name;
+            let entries = described.remove(&ConfigTarget::Topic(name.clone())).and_then(Result::ok);
+            topic.describe(found, entries.unwrap_or_default());
+            topic.has_other_replicas = self.options.replication_factor.is_some_and(|wanted| {
                 found.partitions.iter().any(|partition| i16::try_from(partition.replicas.len()) != Ok(wanted))
             });
-            warnings.extend((other_config || other_replicas).then(|| {
-                format!(
-                    "{name} exists and keeps its replicas and configs: -r and -C apply only to new topics"
-                )
-            }));
-            let sizes = format!("topic \"{name}\" has {}, and its source {needs}", counted(has, "partition"));
+
+            let has = topic.partitions;
+            let needs = self.source.contents.topics[source].partitions;
             if found.is_internal {
                 let message = format!("did not copy to \"{name}\": it is an internal topic of Kafka");
                 self.drop_topic(
                     source,
                     Failure { kind: Kind::Refused, ..Failure::new("REFUSED", name, message) },
                 );
-            } else if has < needs {
-                let hint = format!("add partitions with `kr topic add-partitions {} {needs}`", operand(name));
-                self.drop_topic(source, Failure::new("TOO_FEW_PARTITIONS", name, sizes).hint(hint));
+            } else if has < needs && self.options.appends {
+                self.drop_topic(source, too_few_partitions(name, has, needs));
             } else if has > needs {
-                warnings.push(format!("{sizes}: producers will put the same keys into other partitions"));
+                warnings.push(format!(
+                    "topic \"{name}\" has {has} partitions, and its source {needs}: producers will put the same keys into other partitions"
+                ));
             }
         }
         warn_each(observer, warnings);
@@ -301,7 +340,7 @@ impl ClusterCopy {
                 }
             }
         }
-        self.add_undo(UndoData::DeleteTopics { topics: created }, observer);
+        self.add_undo(UndoData::DeleteTopics { topics: created, written: BTreeMap::new() }, observer);
         Ok(())
     }
 }

@@ -1,7 +1,5 @@
 //! The step that copies records into topics, and the configs with which a target would change or delete them.
 
-use std::collections::BTreeMap;
-
 use kr_client::safety::Operation;
 use kr_text::count::counted;
 use kr_text::local_time::show_time;
@@ -9,6 +7,7 @@ use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
 use crate::change::{CopiedTopic, RecordCopy};
+use crate::topic::retention::{Retention, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
 pub const RETAINING_CONFIGS: [&str; 5] =
@@ -18,49 +17,69 @@ pub const RETAINING_CONFIGS: [&str; 5] =
 const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"];
 
 pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
-    let mut step =
-        Step::new(format!("copy {}", counted(copy.topics.len(), "topic")), Operation::PRODUCE, Risk::Routine);
+    let action = format!("copy {}", counted(copy.topics.len(), "topic"));
+    let mut step = Step::new(action, Operation::PRODUCE, Risk::Routine);
+
     let mut losses = Vec::new();
+    let mut deletions = Vec::new();
     for topic in &copy.topics {
         let after = if topic.has_other_records { ", after the records that it has" } else { "" };
         step.effects.push(format!("{} gets up to {}{after}", topic.name, counted(topic.offsets, "record")));
         step.targets.push(topic.name.clone());
-        losses.extend((topic.offsets > 0).then(|| losses_of(topic, copy.now_ms)).into_iter().flatten());
+        if topic.offsets > 0 {
+            losses.extend(losses_of(topic, copy.now_ms));
+        }
+        if topic.missed_tombstones > 0 {
+            deletions.push(describe_missed_tombstones(&topic.name, topic.missed_tombstones));
+        }
     }
-    if !losses.is_empty() || copy.topics.iter().any(|topic| topic.has_other_records) {
-        step.risk = Risk::Careful;
-    }
-    if copy.topics.iter().any(|topic| is_restored_in_vain(topic, copy.now_ms)) {
-        step.risk = Risk::Lossy;
-    }
-    review.warn(losses);
-    step.operations.extend((!copy.groups.is_empty()).then_some(Operation::GROUP_OFFSETS_SET));
+
     for (group, replaces) in &copy.groups {
         let instead = if *replaces { ", instead of those that it has" } else { "" };
         step.effects.push(format!("group {group} gets the offsets of the source{instead}"));
         step.targets.push(group.clone());
-        step.risk = if *replaces { Risk::Lossy } else { step.risk };
     }
+    if !copy.groups.is_empty() {
+        step.operations.push(Operation::GROUP_OFFSETS_SET);
+    }
+
+    let replaced = copy.groups.iter().filter(|(_, replaces)| **replaces);
+    let replaces_offsets = replaced.clone().next().is_some();
+    let appends = copy.topics.iter().any(|topic| topic.has_other_records);
+    if replaces_offsets || copy.follows_source || is_restored_in_vain(copy) {
+        step.risk = Risk::Lossy;
+    } else if appends || !losses.is_empty() || !deletions.is_empty() {
+        step.risk = Risk::Careful;
+    }
+    review.warn(losses);
+    review.warn(deletions);
+    review.warn(
+        replaced
+            .map(|(group, _)| format!("the offsets that group \"{group}\" has in the target are replaced")),
+    );
     step
 }
 
-/// Returns a limit, or `None` if it is unknown. No limit is the largest number.
-pub fn limit(configs: &BTreeMap<String, String>, key: &str) -> Option<i64> {
-    configs.get(key)?.trim().parse().ok().map(|value: i64| if value < 0 { i64::MAX } else { value })
+/// Describes the tombstones that a copy adds to a topic.
+pub fn describe_missed_tombstones(topic: &str, count: usize) -> String {
+    format!(
+        "{topic} gets {} that compaction has already removed from the source",
+        counted(count, "tombstone")
+    )
 }
 
-fn has_policy(configs: &BTreeMap<String, String>, policy: &str) -> Option<bool> {
-    configs.get("cleanup.policy").map(|policies| policies.contains(policy))
+/// Returns true if retention would delete all records right after their restore from an archive.
+fn is_restored_in_vain(copy: &RecordCopy) -> bool {
+    let is_overdue = |topic: &CopiedTopic| {
+        let retention = Retention::of(&topic.target_configs);
+        !replaces_timestamps(topic) && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, copy.now_ms))
+    };
+    let mut restored = copy.topics.iter().filter(|topic| topic.restored_bytes > Some(0)).peekable();
+    restored.peek().is_some() && restored.all(is_overdue)
 }
 
-/// Returns true if retention would delete records right after their restore from an archive.
-fn is_restored_in_vain(topic: &CopiedTopic, now_ms: i64) -> bool {
-    let (Some(bytes), target) = (topic.restored_bytes, &topic.target_configs) else { return false };
-    let exceeds = |key, value| limit(target, key).is_some_and(|most| value > most);
-    let keeps_times = target.get("message.timestamp.type").is_none_or(|kind| kind != "LogAppendTime");
-    let is_old =
-        keeps_times && topic.oldest_ms.is_some_and(|ms| exceeds("retention.ms", now_ms.saturating_sub(ms)));
-    has_policy(target, "delete") != Some(false) && (is_old || exceeds("retention.bytes", bytes))
+fn replaces_timestamps(topic: &CopiedTopic) -> bool {
+    topic.target_configs.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime")
 }
 
 /// Describes how the target would change, reject or delete the copied records.
@@ -74,7 +93,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     let exceeded = |key| {
         topic.oldest_ms.filter(|ms| limit(target, key).is_some_and(|most| now_ms.saturating_sub(*ms) > most))
     };
-    let replaces_times = target.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime");
+    let replaces_times = replaces_timestamps(topic);
     if replaces_times {
         add(
             "replaces the timestamps with the time of the copy".to_owned(),
@@ -101,7 +120,8 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
             limit(target, "retention.bytes").zip(topic.restored_bytes).filter(|(own, size)| own < size);
         if let Some((own, _)) = lower("retention.bytes").or(too_small) {
             let size = human_bytes(own.unsigned_abs());
-            add(format!("keeps only {size} per partition, less than the source"), "retention.bytes", "-1");
+            let other = if too_small.is_some() { "archive has" } else { "source" };
+            add(format!("keeps only {size} per partition, less than the {other}"), "retention.bytes", "-1");
         }
     }
     if has_policy(target, "compact") == Some(true) && has_policy(source, "compact") == Some(false) {
@@ -149,6 +169,8 @@ mod tests {
             offsets: 1,
             has_other_records: false,
             oldest_ms: Some(8 * DAY),
+            newest_ms: None,
+            missed_tombstones: 0,
             restored_bytes: None,
             source_configs: configs(&[]),
             target_configs: configs(changed),
@@ -156,6 +178,33 @@ mod tests {
         let key =
             |text: String| text.rsplit("; ").next().and_then(|end| end.split('=').next()).unwrap().to_owned();
         losses_of(&topic, 10 * DAY).into_iter().map(key).collect()
+    }
+
+    #[test]
+    fn restore_is_in_vain_only_if_the_newest_records_of_all_topics_are_overdue() {
+        let in_vain = |newest_days: &[i64]| {
+            let topic = |day: &i64| CopiedTopic {
+                name: "t".to_owned(),
+                offsets: 1,
+                has_other_records: false,
+                oldest_ms: Some(0),
+                newest_ms: Some(day * DAY),
+                missed_tombstones: 0,
+                restored_bytes: Some(100),
+                source_configs: [].into(),
+                target_configs: [("retention.ms".to_owned(), (7 * DAY).to_string())].into(),
+            };
+            let topics = newest_days.iter().map(topic).collect();
+            is_restored_in_vain(&RecordCopy {
+                topics,
+                groups: [].into(),
+                follows_source: false,
+                now_ms: 10 * DAY,
+            })
+        };
+        assert!(in_vain(&[1, 2]));
+        assert!(!in_vain(&[1, 9]));
+        assert!(!in_vain(&[]));
     }
 
     #[test]

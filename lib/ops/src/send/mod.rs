@@ -76,6 +76,17 @@ pub async fn send(
     Ok(sent)
 }
 
+/// Adds partitions or sets configs for a sender of its own, which has had the step reviewed. Returns the answers and the
+/// parts of the undo, once all brokers know the change.
+pub async fn alter_topics(client: &Client, change: &Change) -> Result<(Sent, Vec<UndoData>), OpsError> {
+    let mut sent = Sent::default();
+    requests::send_or_validate(client, change, false, &mut sent).await?;
+    catch_up(client).await;
+
+    let undo = undo::of(change, &sent, &[], &|target| sent.may_be_made(target));
+    Ok((sent, undo.unwrap_or_default()))
+}
+
 /// Passes on all events but the undo data of a wave of moves, if the journal has it already as a part of a plan.
 struct Journaled<'a> {
     observer: &'a mut dyn Observer,

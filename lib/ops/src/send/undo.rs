@@ -42,7 +42,8 @@ pub fn of(
         Change::CreateTopics(topics) => {
             let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
             let names = topics.iter().map(|topic| topic.name.clone()).filter(has_topic);
-            UndoData::DeleteTopics { topics: names.map(|name| (name.clone(), id(&name))).collect() }
+            let topics = names.map(|name| (name.clone(), id(&name))).collect();
+            UndoData::DeleteTopics { topics, written: BTreeMap::new() }
         }
         Change::DeleteTopics(_) => UndoData::CreateTopics {
             topics: deleted.iter().filter(|topic| has_topic(&topic.name)).cloned().collect(),

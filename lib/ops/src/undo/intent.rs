@@ -71,7 +71,7 @@ pub async fn of_parts(
             UndoData::Configs { .. } => {
                 changes.push(Change::SetConfigs(plan.configs.clone(), ConfigTarget::to_string))
             }
-            UndoData::DeleteTopics { topics } => {
+            UndoData::DeleteTopics { topics, .. } => {
                 let names: Vec<&str> = topics.keys().map(String::as_str).collect();
                 changes.push(Change::DeleteTopics(existing_with_usage(client, &names).await?));
             }

@@ -42,7 +42,7 @@ async fn without_restored(client: &Client, mut part: UndoData) -> Result<UndoDat
         Ok(existing_topics(client, &names).await?.into_keys().collect())
     };
     match &mut part {
-        UndoData::DeleteTopics { topics } => {
+        UndoData::DeleteTopics { topics, .. } => {
             let existing = existing(topics.keys().map(String::as_str).collect()).await?;
             topics.retain(|name, _| existing.contains(name));
         }

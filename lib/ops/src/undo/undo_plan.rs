@@ -47,7 +47,7 @@ impl UndoPlan {
         let mut changes = Vec::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes).await?,
-            UndoData::DeleteTopics { topics } => created(client, topics).await?,
+            UndoData::DeleteTopics { topics, written } => created(client, topics, written).await?,
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
             UndoData::Assignment { partitions } => replicas(client, partitions).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
@@ -102,6 +102,7 @@ async fn configs(
 async fn created(
     client: &Client,
     topics: &BTreeMap<String, Option<String>>,
+    written_by_change: &BTreeMap<String, i64>,
 ) -> Result<Vec<RestoredValue>, OpsError> {
     let names: Vec<&str> = topics.keys().map(String::as_str).collect();
     let mut existing = Vec::new();
@@ -136,7 +137,7 @@ async fn created(
             object: Target::Topic(name.clone()),
             now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
             then: "deleted with all its records".to_owned(),
-            is_as_left: is_same && written == Some(0),
+            is_as_left: is_same && written == Some(written_by_change.get(name).copied().unwrap_or(0)),
         });
     }
     Ok(steps)

@@ -1,0 +1,79 @@
+//! Tests that a target follows its source, and never keeps less because of that.
+
+use super::Clusters;
+
+const COPY: &str = "copy orders --from old --to new";
+
+impl Clusters {
+    fn config(&self, topic: &str, key: &str) -> String {
+        self.item(&format!("topic config get {topic} -c new -k {key}"))["configs"][0]["value"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    }
+}
+
+#[test]
+fn partitions_are_added_with_yes_and_the_others_are_copied_without() {
+    let clusters = Clusters::with_orders("");
+    clusters.done(COPY);
+    clusters.done("topic add-partitions orders 3 -c old --yes");
+    clusters.says(&format!("{COPY} --verify"), 0, &["has 2 partitions, and its source 3"]);
+
+    clusters.produce("orders -c old -p 1", 10..11);
+    clusters.produce("orders -c old -p 2", 20..21);
+    clusters.says(&format!("{COPY} --verify"), 3, &["has 2 partitions, and its source 3", "--yes"]);
+    assert_eq!(clusters.values("orders -c new -p 1"), "10");
+
+    clusters.says(&format!("{COPY} --dry-run"), 0, &["with --yes", "may move to other partitions"]);
+    clusters.says(&format!("{COPY} --verify --strict --yes"), 0, &["now has 3 partitions"]);
+    assert_eq!(clusters.values("orders -c new -p 2"), "20");
+}
+
+#[test]
+fn retention_is_raised_with_yes_and_never_lowered() {
+    let clusters = Clusters::up("");
+    clusters.done("topic create orders -c old -p 1 -C retention.ms=1000000");
+    clusters.done(COPY);
+
+    clusters.done("topic config set orders retention.ms=2000000 -c old --yes");
+    clusters.says(COPY, 0, &["deletes records earlier than its source"]);
+    clusters.says(&format!("{COPY} --verify"), 3, &["deletes records earlier than its source"]);
+    clusters.says(&format!("{COPY} --verify --yes"), 0, &["now has retention.ms=2000000"]);
+    clusters.done("undo apply last -c new --yes");
+    assert_eq!(clusters.config("orders", "retention.ms"), "1000000");
+
+    clusters.done("topic config set orders retention.ms=500000 compression.type=zstd -c old --yes");
+    clusters.says(
+        &format!("{COPY} --verify --yes"),
+        0,
+        &["retention.ms=1000000 instead", "compression.type=producer"],
+    );
+    clusters.says(&format!("{COPY} --verify --yes --strict"), 3, &["retention.ms=1000000 instead"]);
+}
+
+#[test]
+fn records_are_copied_although_the_target_rejects_a_change() {
+    let clusters = Clusters::with_orders("");
+    clusters.done(&format!("{COPY} -C retention.ms=3600000"));
+    clusters.produce("orders -c old -p 1", 10..11);
+    clusters
+        .done("dev fault add --name new --from kr --api IncrementalAlterConfigs --error POLICY_VIOLATION");
+    clusters.says(&format!("{COPY} --verify --yes"), 3, &["deletes records earlier than its source"]);
+    assert_eq!(clusters.values("orders -c new -p 1"), "10");
+}
+
+#[test]
+fn new_topic_keeps_at_least_what_the_defaults_of_its_source_keep() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("topic config unset orders retention.ms -c old --yes");
+    for (name, default, key, expected) in [
+        ("longer", "log.retention.ms=2592000000", "retention.ms", "2592000000"),
+        ("shorter", "log.retention.ms=3600000", "retention.ms", "604800000"),
+        ("compacted", "log.cleanup.policy=compact", "cleanup.policy", "compact"),
+    ] {
+        clusters.done(&format!("broker config set --default {default} -c old --yes"));
+        clusters.done(&format!("{COPY} -p 1 --as {name} --verify"));
+        assert_eq!(clusters.config(name, key), expected);
+    }
+}

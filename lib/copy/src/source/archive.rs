@@ -1,0 +1,92 @@
+//! An archive as the source of a copy: the selected part of it, and all that this part is known to lack.
+
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::observer::Observer;
+use kr_ops::report::{Failure, Report};
+
+use super::{Origin, Source};
+use crate::archive::Archive;
+use crate::contents::Contents;
+use crate::losses::Difference;
+use crate::schemas::SourceSchemas;
+use crate::selection::{GroupChoice, Selection};
+use crate::tally::TopicCopy;
+
+impl Source {
+    /// Selects from an archive that has been checked. `is_wanted` tests the name of a topic.
+    pub async fn of_archive(
+        mut archive: Archive,
+        is_wanted: &dyn Fn(&str) -> bool,
+        selection: Selection,
+    ) -> Result<Self, OpsError> {
+        let mut contents = select(archive.contents.clone(), is_wanted, &selection);
+        archive.narrow(&mut contents, selection.start, selection.stop).await?;
+
+        let mut failures = Vec::new();
+        for (name, topic) in &contents.topics {
+            failures.extend(selection.missing_partition(name, topic.partitions));
+        }
+        let mut losses = archive.losses(&contents, |part| selection.includes(part, is_wanted));
+
+        let mut incomplete = archive.incomplete.clone();
+        incomplete.retain(|partition| contents.range_mut(partition).is_some());
+        let consequence = if archive.is_salvaged { "" } else { ", so its groups get no offsets" };
+        let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
+        let mut damage = archive.damage();
+        for partition in &incomplete {
+            let message = format!("the archive has only a part of {partition}{consequence}");
+            damage.push(Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) });
+        }
+        if archive.is_salvaged {
+            losses.extend(damage);
+            incomplete.clear();
+        } else {
+            failures.extend(damage);
+        }
+
+        let schemas = (!archive.schemas.is_empty()).then(|| SourceSchemas::of_list(archive.schemas.clone()));
+        let mut source = Self::new(Origin::Archive(Box::new(archive)), contents, selection, schemas);
+        source.failures = failures;
+        source.incomplete = incomplete;
+        source.shortcomings = losses.into_iter().map(Difference::Loss).collect();
+        source.check_groups();
+        Ok(source)
+    }
+
+    /// Lists the selected topics of an archive, with all that it is known to lack.
+    pub fn list(mut self, observer: &mut dyn Observer) -> Report<TopicCopy> {
+        self.selection.verifies = true;
+        let mut tally = self.start_tally(observer);
+        self.contents.topics.keys().for_each(|name| tally.add_topic(&self.contents, name, name, false));
+        tally.topics.values_mut().for_each(|topic| topic.is_listed = true);
+
+        if let Some(archive) = self.archive() {
+            observer.note(archive.summary());
+            for (partition, range) in self.contents.ranges() {
+                let stored = archive.stored(&partition, &range);
+                tally.count(&partition, (stored.records, stored.bytes));
+            }
+        }
+        tally.report()
+    }
+}
+
+/// Returns the selected topics, partitions, configs and groups.
+fn select(mut contents: Contents, is_wanted: &dyn Fn(&str) -> bool, selection: &Selection) -> Contents {
+    contents.selection = [contents.selection.as_str(), &selection.text].join(" ").trim().to_owned();
+
+    contents.topics.retain(|name, _| is_wanted(name));
+    for topic in contents.topics.values_mut() {
+        topic.offsets.retain(|index, _| selection.has_partition(*index));
+        topic.hidden_offsets.retain(|index, _| selection.has_partition(*index) && selection.stop.is_none());
+        if let Some(configs) = &mut topic.configs {
+            configs.retain(|key, _| !selection.excludes_config(key));
+        }
+    }
+
+    if let GroupChoice::Named(ids) = &selection.groups {
+        contents.groups.retain(|id, _| ids.contains(id));
+        contents.has_all_groups = false;
+    }
+    contents
+}

@@ -1,0 +1,180 @@
+//! Lets existing targets follow their sources: they get added partitions, and configs with which they keep as much.
+//!
+//! Nothing here makes a target keep less, because a mistake in the source must not reach its backup.
+
+use kr_client::admin::{ConfigEdit, ConfigTarget};
+use kr_ops::change::{Change, PartitionIncrease};
+use kr_ops::config::key_change::KeyChange;
+use kr_ops::error::OpsError;
+use kr_ops::observer::{Observer, warn_each};
+use kr_ops::send::{Target, alter_topics};
+use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};
+
+use super::ClusterCopy;
+use super::failures::too_few_partitions;
+use super::topics::TargetTopic;
+use crate::losses::Difference;
+
+const MAX_BATCH_BYTES: &str = "max.message.bytes";
+
+/// Planned changes of an existing topic.
+#[derive(Debug, Default)]
+pub(super) struct Following {
+    /// New number of partitions.
+    partitions: Option<i32>,
+    configs: TopicConfigs,
+}
+
+impl TargetTopic {
+    /// Returns the effective configs after the planned changes.
+    pub fn planned_configs(&self) -> TopicConfigs {
+        let mut configs = self.configs.clone();
+        configs.extend(self.following.configs.clone());
+        configs
+    }
+}
+
+impl ClusterCopy {
+    /// Plans the changes that are allowed, and reports what the targets lack without the others.
+    pub(super) fn plan_following(&mut self, observer: &mut dyn Observer) {
+        let existing = self.topics.iter().filter(|(_, topic)| topic.new.is_none());
+        let names: Vec<String> = existing.map(|(name, _)| name.clone()).collect();
+        // With --append, the topic is not meant to be like the source.
+        let follows = self.options.follows_source && !self.options.appends && !self.options.only_compares;
+
+        let mut differences = Vec::new();
+        for name in &names {
+            if follows {
+                let following = self.needed_changes(name);
+                self.topics.get_mut(name).expect("the topic exists").following = following;
+            } else {
+                differences.extend(self.leave_out_missing_partitions(name));
+            }
+            if !self.tally.verifies {
+                differences.extend(self.config_differences(name));
+            }
+        }
+        self.tally.differ(differences, observer);
+        warn_each(observer, names.iter().filter_map(|name| self.unused_options(name)));
+    }
+
+    fn needed_changes(&self, name: &str) -> Following {
+        let topic = &self.topics[name];
+        let described = &self.source.contents.topics[name];
+        let wanted = self.wanted_configs(name);
+        let mut configs = configs_to_keep_as_much(&topic.configs, &wanted);
+
+        // A target that rejects larger batches would stop the copy.
+        let is_set_in_source =
+            described.configs.as_ref().is_some_and(|own| own.contains_key(MAX_BATCH_BYTES));
+        if let Some((own, needed)) =
+            limit(&topic.configs, MAX_BATCH_BYTES).zip(limit(&wanted, MAX_BATCH_BYTES))
+            && own < needed
+            && is_set_in_source
+        {
+            configs.insert(MAX_BATCH_BYTES.to_owned(), needed.to_string());
+        }
+
+        let has_too_few = topic.partitions < described.partitions;
+        Following { partitions: has_too_few.then_some(described.partitions), configs }
+    }
+
+    /// Returns a warning if -r or -C ask for something that an existing topic does not get.
+    fn unused_options(&self, name: &str) -> Option<String> {
+        let topic = &self.topics[name];
+        let configs = topic.planned_configs();
+        let has_other_config =
+            self.options.configs.iter().any(|(key, value)| configs.get(key) != Some(value));
+        (has_other_config || topic.has_other_replicas).then(|| {
+            format!(
+                "{} exists and keeps its replicas and configs: -r and -C apply only to new topics",
+                topic.name
+            )
+        })
+    }
+
+    /// Stops copying the partitions that a target lacks. That is a failure if they have records.
+    fn leave_out_missing_partitions(&mut self, name: &str) -> Option<Difference> {
+        let topic = &self.topics[name];
+        let described = self.source.contents.topics.get_mut(name)?;
+        let missing = described.offsets.split_off(&topic.partitions);
+        let failure = too_few_partitions(&topic.name, topic.partitions, described.partitions);
+
+        if missing.values().any(|offsets| !offsets.is_empty()) {
+            self.tally.failures.push(failure);
+            return None;
+        }
+        // A comparison reports the number of partitions itself.
+        (!missing.is_empty() && !self.tally.verifies).then_some(Difference::Harmless(failure))
+    }
+
+    /// Returns the planned changes as steps for the review.
+    pub(super) fn following_changes(&self) -> Vec<Change> {
+        let mut increases = Vec::new();
+        let mut configs = Vec::new();
+        for topic in self.topics.values() {
+            increases.extend(topic.following.partitions.map(|count| PartitionIncrease {
+                topic: topic.name.clone(),
+                before: topic.partitions.unsigned_abs() as usize,
+                after: count.unsigned_abs() as usize,
+                follows_moves: false,
+                assignments: Vec::new(),
+            }));
+
+            let target = ConfigTarget::Topic(topic.name.clone());
+            for (key, value) in &topic.following.configs {
+                configs.push(KeyChange::of(&target, &ConfigEdit::set(key, value), &topic.config_entries));
+            }
+        }
+
+        let mut changes = Vec::new();
+        if !increases.is_empty() {
+            changes.push(Change::AddPartitions(increases));
+        }
+        if !configs.is_empty() {
+            changes.push(Change::SetConfigs(configs, ConfigTarget::to_string));
+        }
+        changes
+    }
+
+    /// Makes the planned changes. A topic that does not get them is still copied as far as possible.
+    pub(super) async fn follow_source(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let mut failed = Vec::new();
+        let mut warnings = Vec::new();
+        for change in self.following_changes() {
+            let (sent, undo) = alter_topics(&self.client, &change).await?;
+            undo.into_iter().for_each(|part| self.add_undo(part, observer));
+            for (target, failure) in sent.failures {
+                failed.push(target);
+                warnings.push(failure.message);
+            }
+        }
+        warn_each(observer, warnings);
+
+        let mut incomplete = Vec::new();
+        for (name, topic) in &mut self.topics {
+            let Following { partitions, configs } = std::mem::take(&mut topic.following);
+            if let Some(count) = partitions {
+                if failed.contains(&Target::Topic(topic.name.clone())) {
+                    incomplete.push(name.clone());
+                } else {
+                    observer.note(format!("{} now has {count} partitions, like its source", topic.name));
+                    topic.partitions = count;
+                }
+            }
+
+            if !failed.contains(&Target::Configs(ConfigTarget::Topic(topic.name.clone()))) {
+                for (key, value) in configs {
+                    observer
+                        .note(format!("{} now has {key}={value}, to keep as much as its source", topic.name));
+                    topic.configs.insert(key, value);
+                }
+            }
+        }
+
+        let differences: Vec<_> =
+            incomplete.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
+        self.tally.differ(differences, observer);
+        Ok(())
+    }
+}

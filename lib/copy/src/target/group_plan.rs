@@ -1,0 +1,139 @@
+//! Decides which groups get the offsets of the source. Replacing an offset that this copy has not set needs the user's
+//! consent. Without it, that group is held back, and everything else is copied.
+
+use kr_client::admin::{AclOperation, CommittedOffset, Offsets, TopicPartition};
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::observer::{Observer, warn_each};
+use kr_ops::report::{Failure, failures};
+
+use super::ClusterCopy;
+use super::groups::{Translation, VERB};
+use super::progress::Entry;
+use crate::contents::partition_of;
+
+/// Name of the failure for a group that is held back.
+pub const NOT_CONFIRMED: &str = "NOT_CONFIRMED";
+
+/// Offsets that a group has in the target, although this copy has not noted them.
+#[derive(Debug, Default)]
+struct OtherOffsets {
+    /// Source partitions and target offsets that are right, or that another run of this copy has probably committed.
+    of_copies: Vec<(TopicPartition, i64)>,
+    /// True if the copy would change an offset that consumers have committed.
+    moves_consumers: bool,
+    /// True if it would change an offset that a tool has set, other than by moving its own forward.
+    overrides_tool: bool,
+}
+
+/// Returns true for a commit with a leader epoch. Most consumers send one, and no run of a copy does.
+pub(super) fn is_of_consumer(committed: &CommittedOffset) -> bool {
+    committed.leader_epoch.is_some()
+}
+
+impl ClusterCopy {
+    /// Returns true if a run whose progress file is missing has probably committed an offset for a source partition.
+    pub(super) fn may_be_of_other_run(
+        &self,
+        group: &str,
+        partition: &TopicPartition,
+        committed: &CommittedOffset,
+    ) -> bool {
+        let found = &self.topics[&*partition.topic].progress.state.found;
+        let was_found = found.contains(&(group.to_owned(), partition.partition.0, committed.offset.0));
+        !is_of_consumer(committed) && (self.discovered.contains(partition) || was_found)
+    }
+
+    /// Finds the groups whose offsets can be set.
+    pub(super) async fn plan_groups(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
+        let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
+        let mut found = self.changeable_groups(&ids, observer).await;
+        let ids: Vec<String> = found.keys().cloned().collect();
+        for denied in failures(kr_ops::denied::groups(&self.client, &ids, AclOperation::Read, VERB).await) {
+            found.remove(&denied.target);
+            self.tally.failures.push(denied);
+        }
+
+        let translated = self.translate()?;
+        let mut warnings = Vec::new();
+        for (id, (_, current)) in found {
+            let others = self.other_offsets(&id, &current, &translated);
+            let replaces = others.moves_consumers || others.overrides_tool;
+            let is_held_back = replaces && !self.options.replaces_offsets;
+
+            for (source, target) in others.of_copies {
+                let group = id.clone();
+                let partition = source.partition.0;
+                let entry = if is_held_back {
+                    Entry::Found { group, partition, target }
+                } else {
+                    Entry::Commit { group, partition, target }
+                };
+                self.record(&source, entry);
+            }
+
+            if is_held_back {
+                warnings.extend(self.hold_back(&id, others.overrides_tool));
+            } else {
+                self.groups.insert(id, replaces);
+            }
+        }
+        warn_each(observer, warnings);
+
+        for topic in self.tally.topics.values_mut() {
+            topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
+        }
+        Ok(())
+    }
+
+    fn other_offsets(&self, id: &str, current: &Offsets, translated: &Translation) -> OtherOffsets {
+        let mut others = OtherOffsets::default();
+        for source in &self.source.contents.groups[id].offsets {
+            let partition = partition_of(&source.topic, source.partition);
+            let Some((target, Some(other))) = self.other_offset(id, source, current) else { continue };
+            if self.tally.failed.contains(&partition) {
+                continue;
+            }
+
+            // Until its record is copied, the new offset is only known to be at least this one.
+            let new = translated.of(source, source.offset);
+            let is_final = self.progress(&partition).is_some_and(|known| source.offset <= known.next);
+            let is_ahead = Some(other) > new;
+
+            let is_of_consumer = is_of_consumer(&current[&target]);
+            let is_of_other_run = self.may_be_of_other_run(id, &partition, &current[&target]);
+
+            if is_final && new == Some(other) {
+                others.of_copies.push((partition, other));
+            } else if is_of_other_run {
+                others.of_copies.push((partition, other));
+                others.overrides_tool |= is_ahead;
+            } else if is_final && is_ahead {
+                // The group keeps this offset.
+            } else if is_of_consumer {
+                others.moves_consumers = true;
+            } else {
+                others.overrides_tool = true;
+            }
+        }
+        others
+    }
+
+    /// Reports a group that needs a decision. Returns a warning instead if the target's own consumers are the only reason, or
+    /// if a comparison follows, which fails exactly if the group would skip records.
+    fn hold_back(&mut self, id: &str, overrides_tool: bool) -> Option<String> {
+        let message = format!("did not replace the offsets that group \"{id}\" has in the target");
+        let is_named = self.source.selection.groups.names(id);
+        if !is_named && (self.tally.verifies || !overrides_tool) {
+            return Some(format!("{message}; --yes does that"));
+        }
+
+        let failure = Failure::new(
+            NOT_CONFIRMED,
+            id,
+            format!("{message}: confirmation required, but there is no terminal"),
+        );
+        let hint = "check it with --dry-run, then repeat with --yes";
+        self.tally.failures.push(Failure { kind: Kind::Refused, ..failure.hint(hint) });
+        None
+    }
+}
