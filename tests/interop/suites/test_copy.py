@@ -1,13 +1,17 @@
 """`kr copy` moves a secured Apache Kafka 3.9.2 with ZooKeeper to a secured KRaft cluster of the newest release.
 
 A Java consumer group reads a part of the records in the old cluster and the rest in the new one. Between clusters of the newest
-release, Avro keys keep their partitions, and simultaneous runs write no duplicates.
+release, Avro keys keep their partitions, and simultaneous runs write no duplicates, and nightly copies report only losses.
 """
 
 import json
+import os
+import shutil
+import subprocess
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from apache_cluster import ApacheCluster
 from cluster import KR, Cluster
@@ -128,3 +132,24 @@ class Backup(unittest.TestCase):
             list(pool.map(lambda rate: self.kr(*copy, "--rate", rate, check=False), ("9000", "9000", "13000")))
         self.kr(*copy, "--verify")
         self.assertEqual(self.new.admin("consume", "events").stdout, self.old.admin("consume", "events").stdout)
+
+
+@unittest.skipUnless(shutil.which("cargo"), "the test of the nights is one of the workspace")
+class Nights(unittest.TestCase):
+    """Runs the test of the nights between two nodes of Apache Kafka, with the program that cargo builds."""
+
+    def test_night_exits_with_3_exactly_if_something_is_lost(self):
+        settings = {
+            "log.retention.check.interval.ms": 200,
+            "log.initial.task.delay.ms": 0,
+            "log.cleaner.backoff.ms": 100,
+            "group.initial.rebalance.delay.ms": 0,
+        }
+        clusters = [ApacheCluster(f"nights-{name}", NEWEST, nodes=(1,), settings=settings) for name in ("old", "new")]
+        clusters[1].cluster_id = "S3ItSW50ZXJvcC1PdGhlcg"
+        brokers = ",".join(self.enterContext(cluster).bootstrap for cluster in clusters)
+
+        test = ["cargo", "test", "--workspace", "--locked", "--test", "dev", "copy::nights"]
+        variables = os.environ | {"KR_TEST_BROKERS": brokers, "KR_TEST_NIGHTS": "24"}
+        done = subprocess.run(test, cwd=Path(__file__).parent, env=variables, capture_output=True, text=True, check=False)
+        self.assertIn("1 passed", done.stdout, done.stdout + done.stderr)
