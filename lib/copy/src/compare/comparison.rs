@@ -128,8 +128,8 @@ fn extra_records(pairing: &Pairing, source_start: i64, rules: &Rules) -> Records
         if records.count as i64 > free_offsets { records } else { Records::default() }
     };
     let doubled = if rules.is_source_compacted || rules.is_filtered {
-        let source_records = pairing.equal + pairing.source.all().count;
-        unless_fitting(copies.all(), rules.end - source_records as i64)
+        // Unpaired records of the source may have copies too: equal records of one millisecond can be paired crosswise.
+        unless_fitting(copies.all(), rules.end - pairing.equal as i64)
     } else {
         unless_fitting(copies.before, source_start) + copies.between + copies.after
     };

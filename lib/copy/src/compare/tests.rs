@@ -96,6 +96,7 @@ fn compacted_sides_are_equal_if_each_key_ends_with_the_same_value() {
         &rules,
         &[
             ("_ b1 a2 b2", "a1 _ a2 b2", ""),
+            ("_ b1 a1", "a1 b1 a1", ""),
             ("a1 a- b1", "_ _ b1", ""),
             ("_ _ b1", "a1 a- b1", ""),
             ("_ _ b1", "a1 b1", "1 DeletedKey"),
