@@ -19,8 +19,18 @@ pub(crate) fn is_compose_file(path: &Path, text: &str) -> bool {
         || text.lines().any(|line| line.trim_end() == "services:")
 }
 
-/// Returns the name and the variables of each service.
-pub(crate) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variables)>, ReadError> {
+/// Service of a Compose file.
+pub struct Service {
+    /// Name in the file.
+    pub name: String,
+    /// Image with its tag, unless it is built.
+    pub image: Option<String>,
+    /// Environment.
+    pub variables: Variables,
+}
+
+/// Returns the services of a file.
+pub(crate) fn read(path: &Path, shell: &Variables) -> Result<Vec<Service>, ReadError> {
     let file = ComposeFile::open(path)?;
     let dot_env = file.beside(".env");
     let mut outer =
@@ -28,7 +38,8 @@ pub(crate) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variab
     outer.extend(shell.clone());
     let environment = |name: &String| {
         let service = file.service(name, &outer, MAX_EXTENDS)?;
-        Ok((name.clone(), service.of_files.into_iter().chain(service.own).collect()))
+        let variables = service.of_files.into_iter().chain(service.own).collect();
+        Ok(Service { name: name.clone(), image: service.image, variables })
     };
     file.services.keys().map(environment).collect()
 }
@@ -42,6 +53,7 @@ fn text_of(path: &Path) -> Result<String, ReadError> {
 struct ServiceVariables {
     of_files: Variables,
     own: Variables,
+    image: Option<String>,
 }
 
 struct ComposeFile {
@@ -79,6 +91,7 @@ impl ComposeFile {
                     Self::open(&self.beside(&file))?.service(&base, outer, levels - 1)?
                 }
             };
+        variables.image = text(&service["image"]).or(variables.image);
         let files = &service["env_file"];
         for entry in files.as_array().map_or(std::slice::from_ref(files), Vec::as_slice) {
             let Some(file) = text(entry).or_else(|| text(&entry["path"])) else { continue };

@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
+pub use crate::compose::Service;
 use crate::env_file::Variables;
 use crate::file::{self, NotText, ReadError};
 use crate::{compose, properties};
@@ -12,8 +13,8 @@ use crate::{compose, properties};
 pub struct SettingsFile {
     /// Path of the file.
     pub path: PathBuf,
-    /// Name and variables of each service, if it was read as a Compose file.
-    pub services: Option<Vec<(String, Variables)>>,
+    /// Services, if it was read as a Compose file.
+    pub services: Option<Vec<Service>>,
     bytes: Vec<u8>,
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use kr_text::env_file::{self, Variables};
 use kr_text::properties;
+use kr_text::settings_file::Service;
 
 use super::{Properties, keys};
 use crate::listener::Listener;
@@ -42,6 +43,7 @@ pub(super) struct Container {
     names: BTreeMap<String, String>,
     prefix: &'static str,
     may_quote: bool,
+    image: Option<String>,
 }
 
 /// Returns true if a service is a broker or a controller. Services that only run Kafka's tools in the same image
@@ -78,6 +80,15 @@ fn as_variable(value: &str) -> String {
 }
 
 impl Container {
+    /// Converts a service of a Compose file to settings.
+    pub(super) fn of_service(file: &str, service: Service) -> Properties {
+        let mut properties = Self::settings(format!("{file}#{}", service.name), service.variables, true);
+        if let Some(container) = &mut properties.container {
+            container.image = service.image;
+        }
+        properties
+    }
+
     /// Converts variables to settings.
     pub(super) fn settings(name: String, variables: Variables, may_quote: bool) -> Properties {
         let is_bitnami = variables.keys().any(|name| name.starts_with(BITNAMI_PREFIX));
@@ -99,7 +110,7 @@ impl Container {
         }
         add_listeners(&mut properties);
         let prefix = if is_bitnami { BITNAMI_PREFIX } else { PREFIX };
-        properties.container = Some(Self { variables, names, prefix, may_quote });
+        properties.container = Some(Self { variables, names, prefix, may_quote, image: None });
         properties
     }
 
@@ -127,6 +138,11 @@ impl Properties {
     /// Returns all variables of a node in a container, or `None` for a properties file.
     pub fn variables(&self) -> Option<&Variables> {
         self.container.as_ref().map(|container| &container.variables)
+    }
+
+    /// Returns the image of a service in a Compose file.
+    pub fn image(&self) -> Option<&str> {
+        self.container.as_ref()?.image.as_deref()
     }
 
     /// Returns the names of the variables that are no setting, or that another variable overrides.

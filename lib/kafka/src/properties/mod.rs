@@ -60,12 +60,12 @@ impl Properties {
         if let Some(services) = file.services {
             let nodes: Vec<Self> = services
                 .into_iter()
-                .filter(|(_, variables)| container::is_kafka_node(variables))
-                .map(|(service, variables)| Container::settings(format!("{name}#{service}"), variables, true))
+                .filter(|service| container::is_kafka_node(&service.variables))
+                .map(|service| Container::of_service(&name, service))
                 .collect();
             if nodes.is_empty() {
-                let why =
-                    "no service has KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES, with or without CFG_";
+                let why = "no service has KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES, with or without CFG_; \
+                    for other images, use the server.properties in the container";
                 return Err(ReadError::at(&file.path)(io::Error::other(why)));
             }
             return Ok(nodes);
